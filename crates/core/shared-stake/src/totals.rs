@@ -178,7 +178,7 @@ impl Replay<'_> {
                 self.note_missing_payments();
             }
             Record::MissingLogs => self.note_missing_payments(),
-            Record::Balance { wei, .. } => self.apply_balance(*wei),
+            Record::Balance { wei, phase } => self.apply_balance(*wei, *phase),
         }
     }
 
@@ -193,7 +193,7 @@ impl Replay<'_> {
         self.totals.doubt_held_money();
     }
 
-    fn apply_balance(&mut self, balance: Wei) {
+    fn apply_balance(&mut self, balance: Wei, reported: Phase) {
         let vanished = self.totals.balance.saturating_sub(balance);
         if !vanished.is_zero() {
             add(&mut self.totals.unverified, vanished);
@@ -201,7 +201,7 @@ impl Replay<'_> {
         }
 
         self.totals.balance = balance;
-        if self.phase == Phase::Funding {
+        if self.phase == Phase::Funding && reported == Phase::Funding {
             // This also finds payments without a log, such as those before the Safe's creation.
             self.totals.unassigned = self.totals.unowned();
         }

@@ -1,6 +1,6 @@
 //! A chain with one Safe and one validator. It knows whose money each wei is, without any rule of the crate.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_shared_stake::abi::{self, address_word, number_word};
 use hearth_shared_stake::*;
@@ -48,7 +48,7 @@ pub(crate) struct Money {
     pub(crate) received: u128,
     /// The amount of it that was no payout.
     pub(crate) refunded: u128,
-    /// Money of the member in the Safe while the stake is incomplete.
+    /// The member's own money in the Safe.
     pub(crate) claim: u128,
 }
 
@@ -57,6 +57,10 @@ pub(crate) struct Money {
 pub(crate) struct Block {
     number: u64,
     logs: Vec<ContractLog>,
+    /// Hash and input of its execution.
+    input: Option<(Root, Vec<u8>)>,
+    /// Payments from accounts that the plan doesn't list.
+    pub(crate) from_other_accounts: u128,
     pub(crate) safe: AccountState,
     pub(crate) reserves: Vec<AccountState>,
     pub(crate) money: Vec<Money>,
@@ -146,6 +150,18 @@ impl Chain {
             .all(|member| self.amount_for(member, transfers) >= self.portion(member, total))
     }
 
+    pub(crate) fn is_payout(&self, block: &Block, transfers: &[Transfer]) -> bool {
+        let is_own_money = transfers.iter().all(|it| it.wei.get() <= block.money[self.holder(it.to)].claim);
+        block.is_complete() && self.is_by_parts(transfers) && !is_own_money
+    }
+
+    /// All that a member should have received once the Safe is emptied after this block.
+    pub(crate) fn due(&self, member: usize, block: &Block) -> u128 {
+        let withdrawn = if block.is_withdrawn { block.staked() } else { 0 };
+        (block.money[member].sent + self.portion(member, block.rewards + withdrawn))
+            .saturating_sub(self.portion(member, block.deposited_by_safe))
+    }
+
     /// Member to whom an account or a reserve belongs.
     pub(crate) fn holder(&self, address: ExecutionAddress) -> usize {
         self.reserve(address).unwrap_or_else(|| member_of(address))
@@ -164,7 +180,7 @@ impl Chain {
     }
 
     fn next(&self) -> Block {
-        Block { number: self.head().number + 1, logs: Vec::new(), ..self.head().clone() }
+        Block { number: self.head().number + 1, logs: Vec::new(), input: None, ..self.head().clone() }
     }
 
     /// Adds a block for the caller to change.
@@ -205,6 +221,9 @@ impl Chain {
         block.safe.balance = block.safe.balance.saturating_add(Wei::new(wei));
         block.money[member].sent += wei;
         block.money[member].claim += wei;
+        if from != account(member, 0) {
+            block.from_other_accounts += wei;
+        }
         if block.safe.contract.is_some() {
             block.emit(safe, 0, address_word(&from), wei);
         }
@@ -249,8 +268,12 @@ impl Chain {
         let SafeTransaction { to, value_wei, data, .. } = transaction;
         if to == MULTI_SEND {
             let transfers = decode_batch(&data)?;
-            if !(block.is_complete() && self.is_by_parts(&transfers)) {
-                transfers.iter().for_each(|it| block.money[self.holder(it.to)].refunded += it.wei.get());
+            if !self.is_payout(&block, &transfers) {
+                for transfer in &transfers {
+                    let money = &mut block.money[self.holder(transfer.to)];
+                    money.refunded += transfer.wei.get();
+                    money.claim = money.claim.saturating_sub(transfer.wei.get());
+                }
             }
             transfers.into_iter().try_for_each(|transfer| self.transfer(&mut block, transfer))?;
         } else if to == DEPOSIT_CONTRACT {
@@ -272,35 +295,24 @@ impl Chain {
             block.is_exiting |= to == hearth_model::money::WITHDRAWAL_CONTRACT;
         }
         block.emit(self.plan.safe(), 1, hash, 0);
+        block.input = Some((Root::new(hash), call.data.clone()));
         Some(block)
     }
 
     fn transfer(&self, block: &mut Block, Transfer { to, wei }: Transfer) -> Option<()> {
         block.safe.balance = block.safe.balance.checked_sub(wei)?;
-        let money = &mut block.money[self.holder(to)];
-        money.received += wei.get();
-        money.claim = money.claim.saturating_sub(wei.get());
+        block.money[self.holder(to)].received += wei.get();
         if let Some(at) = self.reserve(to) {
             block.reserves[at].balance = block.reserves[at].balance.saturating_add(wei);
         }
         (!self.rejecting.contains(&to)).then_some(())
     }
 
-    /// All bear it by parts. A member who has paid for another one bears that portion as well.
     fn deposit(&self, block: &mut Block, wei: u128) {
         block.deposits.push(wei);
         block.deposited_by_safe += wei;
-        let mut rest = wei;
         for (member, money) in block.money.iter_mut().enumerate() {
-            let borne = money.claim.min(self.portion(member, wei));
-            money.claim -= borne;
-            rest -= borne;
-        }
-        for (member, money) in block.money.iter_mut().enumerate() {
-            let borne =
-                rest.min(money.claim).min(money.sent.saturating_sub(money.received + self.part(member)));
-            money.claim -= borne;
-            rest -= borne;
+            money.claim = money.claim.saturating_sub(self.portion(member, wei));
         }
     }
 
@@ -330,6 +342,14 @@ impl Chain {
         BeaconReading { validator: (self.processed > 0).then_some(validator), queue: queue.collect() }
     }
 
+    pub(crate) fn inputs(&self) -> BTreeMap<Root, Vec<Vec<u8>>> {
+        self.blocks
+            .iter()
+            .filter_map(|block| block.input.clone())
+            .map(|(hash, input)| (hash, vec![input]))
+            .collect()
+    }
+
     /// A reading with the events from this block on.
     pub(crate) fn read(&self, first: usize) -> Reading {
         let (head, settled) = (self.head(), self.settled());
@@ -347,6 +367,8 @@ impl Chain {
                 nonce: settled.nonce(),
             }),
             logs: self.blocks.iter().skip(first).flat_map(|block| block.logs.clone()).collect(),
+            coverage: LogCoverage::PrunedBefore(first as u64),
+            inputs: BTreeMap::new(),
             stake: Stake::agreed(self.plan.safe(), &[Some(self.beacon())]),
         }
     }

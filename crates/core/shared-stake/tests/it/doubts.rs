@@ -51,14 +51,17 @@ fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
     let mut world = World::of_four().opened().paid_by(3);
     let eth = |eth: u64| Gwei::new(eth * 1_000_000_000);
     world.nodes[0].false_stake = Some(Stake::Complete { balance: STAKE, life: Life::Active });
+    assert_eq!(world.propose(&PAYOUT), Err(Refusal::NothingToPayOut));
+    assert_eq!(world.review(&[6 * ETH; 4]), Err(Refusal::AboveDue));
+    world.chain.reward(4);
     let review = world.propose(&PAYOUT).unwrap();
     assert_eq!(review.doubt, Some(Doubt::Stake { wei: Wei::from_eth(32) }));
-    assert_eq!(review.warnings, [Warning::Unproven { wallet: account(3, 0), wei: Wei::from_eth(8) }]);
     assert_eq!(
         world.node(0).rules().sign(&review.proposal, &Confirmations::default()),
         Err(Refusal::DoubtUnresolved)
     );
 
+    world.chain.reorganize(1);
     world.nodes[0].false_stake =
         Some(Stake::Incomplete { deposited: eth(8), missing: eth(24), is_settling: false });
     assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));

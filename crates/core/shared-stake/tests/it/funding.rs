@@ -64,7 +64,7 @@ fn payment_needs_the_published_contracts_and_an_unchanged_safe() {
     finds(&|it| it.guard[31] = 1, Change::Guard);
     finds(&|it| it.fallback_handler[31] = 1, Change::FallbackHandler);
     finds(&|it| it.threshold = 2, Change::Threshold);
-    finds(&|it| it.owners.swap(0, 1), Change::Owners);
+    finds(&|it| it.owners[0] = account(0, 1), Change::Owners);
     finds(&|it| it.owners.push(account(3, 1)), Change::Owners);
 }
 
@@ -90,74 +90,11 @@ fn direct_first_deposit_opens_only_a_refund_for_the_payers() {
     assert_eq!(world.propose(&PAYOUT), Err(Refusal::StakeIncomplete));
     assert_eq!(world.propose(&EXIT), Err(Refusal::NotActive));
     assert_eq!(world.review(&[6 * ETH; 4]), Err(Refusal::AboveDue));
-    assert_eq!(world.review(&[0, 8 * ETH]), Err(Refusal::OwnRefundShort));
+    let partial = world.distribution(&[0, 8 * ETH]);
+    let left = [0, 2].map(|member| Warning::LeftInSafe { wallet: account(member, 0), wei: Wei::from_eth(8) });
+    assert_eq!(world.node(0).rules().review(&partial).unwrap().warnings, left);
     world.run(&refund(Scope::All));
     assert_eq!(world.received(), [8 * ETH, 8 * ETH, 8 * ETH, 0]);
-}
-
-#[test]
-fn double_payment_is_returned_before_the_deposit() {
-    let (mut world, wallet) = (paid_by(4), account(1, 0));
-    world.chain.pay(wallet, 8 * ETH);
-    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::Overpaid { wallet, wei: Wei::from_eth(8) }));
-    assert_eq!(world.propose(&refund(Scope::Excess)), Err(Refusal::NothingToRefund));
-    world.chain.finalize();
-    world.run(&refund(Scope::Excess));
-    assert_eq!(world.received(), [0, 8 * ETH, 0, 0]);
-    world.run(&Request::Deposit);
-}
-
-#[test]
-fn double_payment_outlasts_a_direct_completion_until_the_first_payout() {
-    let (mut world, wallet) = (paid_by(3), account(1, 0));
-    world.chain.pay(wallet, 8 * ETH);
-    world.chain.mine().deposits.push(32 * ETH);
-    world.chain.finalize();
-    assert_eq!(
-        world.propose(&PAYOUT).unwrap().warnings,
-        [
-            Warning::SharesExcess { wallet, wei: Wei::from_eth(8) },
-            Warning::Unproven { wallet: account(3, 0), wei: Wei::from_eth(8) }
-        ]
-    );
-    assert_eq!(world.propose(&refund(Scope::All)), Err(Refusal::StakeComplete));
-    assert_eq!(world.review(&[0, 8 * ETH + 1]), Err(Refusal::NotByParts));
-    world.run(&refund(Scope::Excess));
-    assert_eq!(world.received(), [0, 8 * ETH, 0, 0]);
-    assert_eq!(world.review(&[0, ETH]), Err(Refusal::NotByParts));
-
-    world.chain.pay(wallet, 8 * ETH);
-    world.run(&PAYOUT);
-    world.chain.reward(ETH);
-    assert_eq!(world.review(&[0, ETH]), Err(Refusal::NotByParts));
-}
-
-#[test]
-fn excess_that_a_deposit_has_used_is_not_refunded_from_the_rewards() {
-    let mut world = paid_by(3);
-    world.chain.pay(account(1, 0), 8 * ETH);
-    world.chain.finalize();
-    world.nodes.iter_mut().for_each(|node| node.pruned = world.chain.blocks.len());
-    world.run(&Request::Deposit);
-    world.run(&Request::Deposit);
-    world.chain.reward(ETH);
-    world.nodes[0].restore();
-    world.nodes[0].pruned = 0;
-    assert_eq!(world.paid(0)[1], Some(16 * ETH));
-    assert_eq!(world.review(&[0, ETH]), Err(Refusal::NotByParts));
-}
-
-#[test]
-fn excess_that_may_have_stood_in_for_a_part_is_not_refunded_at_the_cost_of_others() {
-    let mut world = paid_by(2);
-    world.chain.pay(account(2, 1), 16 * ETH);
-    world.chain.finalize();
-    let first = world.agree(&Request::Deposit);
-    let call = world.node(0).rules().execute(first).unwrap().call;
-    world.chain.pay(account(1, 0), 8 * ETH);
-    assert!(world.chain.send(&call));
-    let accounts = world.node(0).rules().accounts();
-    assert_eq!((accounts.members[1].in_safe.get(), accounts.unknown_origin.get()), (ETH * 61 / 4, 16 * ETH));
 }
 
 #[test]

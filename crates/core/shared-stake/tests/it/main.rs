@@ -6,6 +6,8 @@ mod chain;
 mod doubts;
 mod encoding;
 mod funding;
+mod overpayments;
 mod search;
+mod shortfall;
 mod staking;
 mod world;

@@ -4,7 +4,7 @@
 //! honest   members who sign all that their nodes allow, and think only where a node asks them to
 //! liar     the dishonest member
 //! oracle   judges each honest signature and the end, by the true amounts on the chain
-//! ending   the honest members get their money without the liar
+//! ending   the honest members deposit and get their money without the liar
 //! ```
 
 mod ending;
@@ -28,6 +28,8 @@ struct Search {
     rng: ChaCha8Rng,
     liar: usize,
     honest: Vec<usize>,
+    /// Whether every client keeps all logs and blocks.
+    has_history: bool,
     /// Each honest signature ever made. The liar knows them all.
     signed: BTreeMap<Root, (Proposal, BTreeMap<ExecutionAddress, Signature>)>,
     /// Kinds of proposals that honest members have signed.
@@ -46,7 +48,10 @@ impl Search {
         let honest = (0..count).filter(|member| *member != liar).collect();
         let mut world = World::new(&parts, threshold).opened();
         world.chain.finalize();
-        Self { world, rng, liar, honest, signed: BTreeMap::new(), kinds: BTreeSet::new() }
+
+        let has_history = rng.random();
+        world.nodes.iter_mut().for_each(|node| node.has_blocks = has_history);
+        Self { world, rng, liar, honest, has_history, signed: BTreeMap::new(), kinds: BTreeSet::new() }
     }
 
     fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
@@ -86,7 +91,7 @@ impl Search {
                 nodes[member].restore();
                 nodes[member].prove(account(member, 0));
             }
-            2 => nodes[member].pruned = chain.finalized + 1,
+            2 if !self.has_history => nodes[member].pruned = chain.finalized + 1,
             9 => {
                 nodes[member].mislead();
                 nodes[member].state.reread_chain();
@@ -95,7 +100,9 @@ impl Search {
             _ => {
                 chain.process_deposits();
                 if chain.settled().is_complete() {
+                    // A reorg only delays a withdrawal, but this model would lose it.
                     chain.reward(self.rng.random_range(1..ETH));
+                    chain.finalize();
                 }
             }
         }

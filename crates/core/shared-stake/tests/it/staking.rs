@@ -25,7 +25,7 @@ fn replace(world: &mut World, position: usize) {
     );
     world.run(&request);
 
-    assert_eq!(world.propose(&PAYOUT), Err(Refusal::WalletUnconfirmed { old: account(position, 0) }));
+    assert_eq!(world.pay(0), Err(Refusal::WalletUnconfirmed { old: account(position, 0) }));
     assert_eq!(world.node(0).rules().change(), None);
     assert_eq!(world.node(0).confirm(account(position, 2)), Err(Refusal::NoNewOwner));
     (0..4).for_each(|member| assert_eq!(world.node(member).confirm(new), Ok(index(position))));
@@ -92,14 +92,79 @@ fn replaced_wallet_gets_the_part_of_the_old_one() {
 }
 
 #[test]
-fn new_module_blocks_all_but_the_exit() {
+fn changed_safe_pays_out_unless_its_code_is_unknown_and_warns_before_the_exit() {
     let mut world = rewarded();
     let hash = world.agree(&PAYOUT);
     world.chain.mine().contract().has_modules = true;
     assert_eq!(world.node(0).rules().change(), Some(Change::Module));
-    assert_eq!(world.propose(&PAYOUT), Err(Refusal::Changed(Change::Module)));
-    assert_eq!(world.execute(0, hash), Err(Refusal::Changed(Change::Module)));
+    assert_eq!(world.execute(0, hash), Ok(true));
+    world.chain.reorganize(1);
+
+    world.chain.mine().contract().singleton = [1; 32];
+    assert_eq!(world.propose(&PAYOUT), Err(Refusal::Changed(Change::Code)));
+    assert_eq!(world.execute(0, hash), Err(Refusal::Changed(Change::Code)));
+    assert_eq!(world.propose(&EXIT).unwrap().warnings, [Warning::ExitIntoChangedSafe(Change::Code)]);
     world.run(&EXIT);
+}
+
+#[test]
+fn removed_wallet_gets_nothing_until_it_is_an_owner_again_in_any_place() {
+    let mut world = rewarded();
+    let hash = world.agree(&PAYOUT);
+    let removed = world.chain.mine().contract().owners.remove(3);
+    assert_eq!(world.execute(0, hash), Err(Refusal::OtherRecipient { to: removed }));
+    assert_eq!(world.propose(&PAYOUT).unwrap().warnings, [Warning::Removed { wallet: removed }]);
+    world.run(&PAYOUT);
+    assert_eq!(world.chain.head().reserves[3].balance, Wei::new(100));
+
+    let release = Request::Release { position: index(3) };
+    world.create(0, Some(index(3)));
+    assert_eq!(world.propose(&release), Err(Refusal::OtherRecipient { to: removed }));
+    world.chain.mine().contract().owners.insert(0, removed);
+    assert_eq!(world.node(0).rules().change(), None);
+    world.run(&release);
+    replace(&mut world, 3);
+}
+
+#[test]
+fn member_says_whose_place_each_of_two_new_owners_takes() {
+    let mut world = rewarded();
+    world.chain.mine().contract().owners = vec![account(3, 1), account(2, 1), account(0, 0), account(1, 0)];
+    let node = world.node(0);
+    let mut confirm = |member: Option<usize>| {
+        node.state.confirm_wallet(&node.cluster, &node.reading, account(3, 1), member.map(index))
+    };
+    assert_eq!(confirm(None), Err(Refusal::OtherMemberReplaced));
+    assert_eq!(confirm(Some(0)), Err(Refusal::OtherMemberReplaced));
+    assert_eq!(confirm(Some(3)), Ok(index(3)));
+}
+
+#[test]
+fn own_deposits_open_payouts_whatever_the_beacon_nodes_say() {
+    let vanished = World::of_four().node(0).reading.stake;
+    for stake in [Stake::Unknown, vanished, Stake::Elsewhere] {
+        let mut world = rewarded();
+        world.nodes.iter_mut().for_each(|node| node.false_stake = Some(stake));
+        assert_eq!(world.propose(&PAYOUT).unwrap().doubt, None);
+        assert_eq!(world.pay(0), Err(Refusal::StakeComplete));
+        assert_eq!(world.review(&[0, 1_600]), Err(Refusal::AboveDue));
+        world.run(&PAYOUT);
+        assert_eq!(world.received(), [800, 400, 300, 100]);
+    }
+}
+
+#[test]
+fn node_without_history_and_validator_pays_out_once_its_member_has_checked() {
+    let vanished = World::of_four().node(0).reading.stake;
+    for stake in [Stake::Unknown, vanished] {
+        let mut world = rewarded();
+        world.nodes[0].restore();
+        world.nodes[0].pruned = world.chain.finalized + 1;
+        world.nodes[0].false_stake = Some(stake);
+        assert_eq!(world.propose(&PAYOUT).unwrap().doubt, Some(Doubt::History));
+        world.run(&PAYOUT);
+        assert_eq!(world.received(), [800, 400, 300, 100]);
+    }
 }
 
 #[test]
@@ -128,7 +193,7 @@ fn wallet_that_rejects_eth_blocks_no_one_and_keeps_its_part() {
     let release = Request::Release { position: MemberIndex::new(3) };
     assert_eq!(world.propose(&release), Err(Refusal::ReserveNotCreated));
     world.create(0, Some(MemberIndex::new(3)));
-    world.chain.mine().reserves[3].contract.as_mut().unwrap().has_modules = true;
+    world.chain.mine().reserves[3].contract.as_mut().unwrap().singleton = [1; 32];
     assert_eq!(world.propose(&release), Err(Refusal::ReserveChanged));
     world.chain.reorganize(1);
     assert_eq!(world.propose(&release).unwrap().recipients[0].to, account(3, 1));

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
-use hearth_types::{ExecutionAddress, Gwei, MemberIndex, Root, SignatureBytes, ValidatorPubkey, Wei};
+use hearth_types::{
+    ContractCall, ExecutionAddress, Gwei, MemberIndex, Root, SignatureBytes, ValidatorPubkey, Wei,
+};
 
 use crate::chain::{Chain, DEPOSIT_CONTRACT, HOODI, account, index, member_of, recover, sign};
 
@@ -29,6 +31,8 @@ pub(crate) struct Node {
     pub(crate) reading: Reading,
     /// First block whose events its execution client has.
     pub(crate) pruned: usize,
+    /// Whether that client serves the transactions of a block.
+    pub(crate) has_blocks: bool,
     /// Lie of its only beacon node.
     pub(crate) false_stake: Option<Stake>,
 }
@@ -69,7 +73,16 @@ impl Node {
     }
 
     pub(crate) fn confirm(&mut self, wallet: ExecutionAddress) -> Result<MemberIndex, Refusal> {
-        self.state.confirm_wallet(&self.cluster, &self.reading, wallet)
+        self.state.confirm_wallet(&self.cluster, &self.reading, wallet, None)
+    }
+
+    pub(crate) fn claim(&mut self, wei: u128) -> Result<(), Refusal> {
+        self.state.claim(&self.cluster, &self.reading, Wei::new(wei))
+    }
+
+    pub(crate) fn shortfall(&mut self) -> Shortfall {
+        self.state.update_shortfall(&self.cluster, &self.reading);
+        self.state.unacknowledged_shortfall()
     }
 
     pub(crate) fn prove(&mut self, wallet: ExecutionAddress) {
@@ -121,7 +134,14 @@ impl World {
                 own_wallet: Some(account(member, 0)),
                 recover,
             };
-            Node { state: state.clone(), cluster, reading: chain.read(0), pruned: 0, false_stake: None }
+            Node {
+                state: state.clone(),
+                cluster,
+                reading: chain.read(0),
+                pruned: 0,
+                has_blocks: false,
+                false_stake: None,
+            }
         };
         Self { nodes: (0..parts.len()).map(node).collect(), chain }
     }
@@ -160,6 +180,9 @@ impl World {
         let node = &mut self.nodes[member];
         node.reading = self.chain.read(node.pruned.max(node.state.next_block().unwrap_or(0) as usize));
         node.reading.stake = node.false_stake.unwrap_or(node.reading.stake);
+        if node.has_blocks {
+            node.reading.inputs = self.chain.inputs();
+        }
         node.state.observe(&node.cluster, &node.reading).unwrap();
         node
     }
@@ -226,6 +249,24 @@ impl World {
         let hash = self.agree(request);
         assert_eq!(self.execute(0, hash), Ok(true));
         self.chain.finalize();
+    }
+
+    /// The first three wallets execute a transaction with another tool.
+    pub(crate) fn run_outside(&mut self, transaction: &SafeTransaction) {
+        let signatures = [0, 1, 2].map(|member| *sign(account(member, 0), transaction.hash()).as_bytes());
+        let data = transaction.execution_data(signatures.as_flattened());
+        assert!(self.chain.send(&ContractCall {
+            from: None,
+            to: self.chain.plan.safe(),
+            value_wei: Wei::ZERO,
+            data
+        }));
+        self.chain.finalize();
+    }
+
+    pub(crate) fn act_outside(&mut self, action: Action) {
+        let proposal = Proposal { nonce: self.chain.head().nonce(), action };
+        self.run_outside(&proposal.transaction(self.chain.id(), &VALIDATOR));
     }
 
     /// An entry that a wallet has signed without a node.

@@ -1,7 +1,10 @@
-//! The honest members get their money while the liar signs nothing, rejects ETH and sends dust.
+//! The honest members deposit and get their money while the liar signs nothing, rejects ETH and sends dust.
+
+use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
 use hearth_types::{MemberIndex, Wei};
+use rand::RngExt as _;
 
 use super::Search;
 use crate::chain::index;
@@ -16,18 +19,23 @@ impl Search {
         self.world.chain.rejecting.insert(self.wallet(self.liar));
         self.enforce(&Request::Cancel, 0);
 
+        if !self.world.chain.head().is_elsewhere && self.rng.random() {
+            self.complete_stake();
+        }
         if self.world.chain.head().is_complete() {
             if !self.world.chain.head().is_exiting {
                 self.enforce(&EXIT, 0);
             }
             self.world.chain.withdraw();
+            self.world.chain.finalize();
+            self.judge_reports();
         }
+
         for dust in [1_000, 0] {
-            if self.world.chain.head().safe.balance > Wei::ZERO {
-                let request = self.distribution();
-                self.enforce(&request, dust);
-            }
+            self.refund(dust);
+            self.pay_out(dust);
         }
+        self.judge_reports();
 
         // The liar's own money is not lost either.
         self.world.chain.rejecting.clear();
@@ -41,17 +49,52 @@ impl Search {
         }
     }
 
-    /// A payout, or a refund with the true origin of all money.
-    fn distribution(&mut self) -> Request {
-        let reserved = vec![index(self.liar)];
-        if self.world.chain.head().is_complete() {
-            return Request::Payout { reserved };
+    /// Once everyone has paid, nothing that the liar sends may stop the deposits.
+    fn complete_stake(&mut self) {
+        while !self.world.chain.head().is_complete() {
+            self.world.gossip();
+            for member in self.honest.clone() {
+                self.pay(member);
+            }
+            self.world.chain.pay(self.wallet(self.liar), self.owed(self.liar) + 1);
+            self.world.chain.finalize();
+            self.enforce(&Request::Deposit, 1);
+            self.world.chain.process_deposits();
         }
-        let shown = self.world.node(self.honest[0]).rules().accounts().members;
-        let unknown = self.world.chain.head().money.iter().zip(shown).map(|(money, shown)| {
-            Wei::new(money.claim).checked_sub(shown.in_safe).expect("a node shows no more than a member has")
-        });
-        Request::Refund { scope: Scope::All, assignment: MemberIndex::enumerate(unknown).collect(), reserved }
+    }
+
+    /// Returns each member's own money, with the true owners of whatever the node can't explain.
+    fn refund(&mut self, dust: u128) {
+        let head = self.world.chain.head().clone();
+        let shown = self.world.node(self.honest[0]).rules().accounts();
+        let mut assignable = shown.unknown_origin;
+        let mut assignment = BTreeMap::new();
+        for (member, (money, account)) in MemberIndex::enumerate(head.money.iter().zip(shown.members)) {
+            let held = if head.is_complete() { account.overpaid } else { account.in_safe };
+            let wei = Wei::new(money.claim).saturating_sub(held).min(assignable);
+            assignable = assignable.saturating_sub(wei);
+            assignment.insert(member, wei);
+        }
+
+        let scope = if head.is_complete() { Scope::Excess } else { Scope::All };
+        self.enforce_unless_empty(
+            &Request::Refund { scope, assignment, reserved: vec![index(self.liar)] },
+            dust,
+        );
+    }
+
+    fn pay_out(&mut self, dust: u128) {
+        if self.world.chain.head().is_complete() {
+            self.enforce_unless_empty(&Request::Payout { reserved: vec![index(self.liar)] }, dust);
+        }
+    }
+
+    fn enforce_unless_empty(&mut self, request: &Request, dust: u128) {
+        use Refusal::{AssignmentNeeded, NothingToPayOut, NothingToRefund};
+        let proposed = self.world.node(self.honest[0]).rules().propose(request);
+        if !matches!(proposed, Err(NothingToRefund | NothingToPayOut | AssignmentNeeded { .. })) {
+            self.enforce(request, dust);
+        }
     }
 
     /// The liar pays `dust` before each signature.

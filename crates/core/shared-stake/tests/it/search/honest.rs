@@ -3,21 +3,28 @@
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
+use hearth_types::MemberIndex;
 use rand::RngExt as _;
 
 use super::Search;
-use crate::chain::{account, index, sign};
+use super::oracle::ROUNDING;
+use crate::chain::{ETH, account, index, sign};
 use crate::world::{PAYOUT, refund};
 
 impl Search {
     pub(super) fn honest_step(&mut self) {
         let member = self.any_honest();
         match self.rng.random_range(0..12) {
-            0..3 => self.honest.clone().into_iter().for_each(|member| self.pay(member)),
+            0..3 => self.honest.clone().into_iter().for_each(|member| {
+                if self.rng.random_bool(0.8) {
+                    self.pay(member);
+                }
+            }),
             3 => self.pay_without_node(member),
             4 => {
                 self.world.gossip();
                 self.confirm_wallets();
+                self.judge_reports();
             }
             5 => {
                 let reserved = vec![index(self.liar)];
@@ -33,28 +40,28 @@ impl Search {
         }
     }
 
-    fn pay(&mut self, member: usize) {
-        let lacking = self.world.chain.part(member).saturating_sub(self.net(member));
+    /// The member says truthfully what they have sent, and pays what the node then asks for.
+    pub(super) fn pay(&mut self, member: usize) {
+        let owed = self.owed(member);
+        let own = self.world.chain.head().money[member].claim;
         let node = self.world.node(member);
         // This chain has no pool of transactions, so a payment that it lacks was not sent.
         node.state.abandon_payment();
-        let Ok(payment) = node.payment() else { return };
 
-        if payment.wei().get() > lacking {
-            assert!(payment.doubt().is_some(), "a node asks for more than the part");
-        } else if self.rng.random_bool(0.8) {
-            self.world.pay(member).unwrap();
-        }
+        let accounts = node.rules().accounts();
+        let unseen = own.saturating_sub(accounts.members[member].in_safe.get());
+        let _complete = node.claim(unseen.min(accounts.unknown_origin.get()));
+
+        let Ok(payment) = node.payment() else { return };
+        assert!(payment.wei().get() <= owed + ROUNDING, "a node asks for more than the member owes");
+        self.world.pay(member).unwrap();
     }
 
-    /// From an exchange, or twice by mistake. Once a deposit is signed, no rule can stop it for such a payment.
+    /// By mistake, at any time: once more, or from an exchange that keeps a fee.
     fn pay_without_node(&mut self, member: usize) {
-        let is_early =
-            self.signed.values().all(|(proposal, _)| !matches!(proposal.action, Action::Deposit { .. }));
-        if is_early && self.world.chain.head().deposits.is_empty() {
-            let from = if self.net(member) == 0 { account(member, 200) } else { self.wallet(member) };
-            self.world.chain.pay(from, self.world.chain.part(member));
-        }
+        let part = self.world.chain.part(member);
+        let (from, wei) = self.pick(&[(self.wallet(member), part), (account(member, 200), part - ETH / 500)]);
+        self.world.chain.pay(from, wei);
     }
 
     pub(super) fn confirm_wallets(&mut self) {
@@ -102,15 +109,32 @@ impl Search {
             let money = chain.settled().money[member];
             let mentioned = review.warnings.iter().map(|warning| match warning {
                 Warning::RefundedBefore { wallet, wei } if chain.holder(*wallet) == member => wei.get(),
-                Warning::UnknownRefunds => money.received,
+                Warning::UnknownRefunds => money.refunded,
                 _ => 0,
             });
-            money.claim + money.received - mentioned.max().unwrap_or(0)
+            if chain.settled().is_complete() {
+                return money.claim;
+            }
+            money.claim + money.refunded.saturating_sub(mentioned.max().unwrap_or(0))
         };
-        let is_assigned = |it: &&Recipient| review.assignment.contains_key(&it.position);
-        let mut assigned = review.recipients.iter().filter(is_assigned);
-        let is_warned = review.warnings.iter().any(|it| matches!(it, Warning::UnknownOrigin { .. }));
-        assigned.all(|it| it.wei.get() <= believed(it.position.as_usize()))
-            && !(is_warned && self.has_overpayer())
+        let is_assigned_rightly = |position: &MemberIndex| {
+            let member = position.as_usize();
+            let refunded = review.recipients.iter().find(|it| it.position == *position);
+            let needed = refunded.map_or_else(|| self.contribution(member, chain.settled()), |it| it.wei.get());
+            needed <= believed(member) + ROUNDING
+        };
+
+        let is_warned = review.warnings.iter().any(|it| matches!(it, Warning::MayShareOverpayment { .. }));
+        let own_money: u128 = chain.head().money.iter().map(|money| money.claim).sum();
+        let total: u128 = review.recipients.iter().map(|it| it.wei.get()).sum();
+        let is_refund = review
+            .recipients
+            .iter()
+            .all(|it| it.wei.get() <= chain.settled().money[it.position.as_usize()].claim);
+        let is_common =
+            chain.settled().is_complete() && total + own_money <= chain.head().safe.balance.get() + DUST.get();
+        let must_check = is_warned || review.doubt == Some(Doubt::History);
+
+        review.assignment.keys().all(is_assigned_rightly) && (!must_check || is_refund || is_common)
     }
 }

@@ -12,7 +12,7 @@ impl Search {
     pub(super) fn liar_step(&mut self) {
         let wallet = self.wallet(self.liar);
         let from = self.pick(&[wallet, wallet, account(self.liar, 0), account(self.liar, 200)]);
-        let lacking = self.world.chain.part(self.liar).saturating_sub(self.net(self.liar));
+        let lacking = self.owed(self.liar);
         let wei = self.any_amount();
         match self.rng.random_range(0..32) {
             0..4 => self.world.chain.pay(from, lacking),

@@ -1,19 +1,22 @@
 //! Judges by the true amounts on the chain, without the state or the rules of a node.
 
-use hearth_shared_stake::{MULTI_SEND, SafeTransaction, abi, decode_batch};
+use hearth_shared_stake::{Action, DUST, MAX_EXIT_FEE, MULTI_SEND, SafeTransaction, abi, decode_batch};
 
 use super::Search;
-use crate::chain::{DEPOSIT_CONTRACT, ETH};
+use crate::chain::{Block, DEPOSIT_CONTRACT, ETH};
+
+/// Wei that the divisions of one life may lose.
+pub(super) const ROUNDING: u128 = 100;
 
 impl Search {
-    /// All that a member has paid and not got back.
-    pub(super) fn net(&self, member: usize) -> u128 {
-        let money = self.world.chain.head().money[member];
-        money.sent.saturating_sub(money.received)
+    /// What a member must have in the Safe for the remaining deposits.
+    pub(super) fn contribution(&self, member: usize, block: &Block) -> u128 {
+        self.world.chain.portion(member, (32 * ETH).saturating_sub(block.deposited_by_safe))
     }
 
-    pub(super) fn has_overpayer(&self) -> bool {
-        self.honest.iter().any(|member| self.net(*member) > self.world.chain.part(*member))
+    pub(super) fn owed(&self, member: usize) -> u128 {
+        let head = self.world.chain.head();
+        self.contribution(member, head).saturating_sub(head.money[member].claim)
     }
 
     /// A signature stays valid in each reorganization, so only final blocks can justify it.
@@ -31,7 +34,12 @@ impl Search {
                 settled.safe.balance.get() + settled.staked() >= 32 * ETH,
                 "deposit without the whole stake"
             );
-            assert!(!self.has_overpayer(), "deposit of a double payment");
+            for (member, money) in settled.money.iter().enumerate() {
+                assert!(
+                    money.claim >= chain.portion(member, wei),
+                    "deposit without the contribution of {member}"
+                );
+            }
         } else if let Some((release, _)) = SafeTransaction::from_execution(chain.id(), 0, &transaction.data) {
             assert_eq!(release.to, self.wallet(chain.holder(transaction.to)), "release to another member");
         } else if let Some(swap) = abi::decode::<abi::swapOwnerCall>(&transaction.data) {
@@ -46,32 +54,47 @@ impl Search {
         let chain = &self.world.chain;
         let settled = chain.settled();
         let transfers = decode_batch(data).unwrap();
+        let is_payout = settled.is_complete() && chain.is_by_parts(&transfers);
         for (member, money) in settled.money.iter().enumerate() {
             let wei = chain.amount_for(member, &transfers);
-            let is_due = if settled.is_complete() {
-                chain.is_by_parts(&transfers)
-                    || wei <= money.sent.saturating_sub(money.refunded + chain.part(member))
-            } else {
-                wei <= money.claim
+            let due = chain.due(member, settled).saturating_sub(money.received);
+            // A payout shares the dust of unknown senders.
+            let limit = match (is_payout, settled.is_complete()) {
+                (true, _) => due + DUST.get(),
+                (false, true) => due + ROUNDING,
+                (false, false) => money.claim + ROUNDING,
             };
-            assert!(is_due, "{member} gets more than is due: {transfers:?}, {:?}", settled.money);
+            assert!(wei <= limit, "{member} gets more than is due: {transfers:?}, {:?}", settled.money);
         }
     }
 
-    /// The allowed losses: the first deposit, the fee of an exit, rounding, and an excess in a completed stake.
+    /// One member alone can't steal, so any report of missing money is a false alarm.
+    pub(super) fn judge_reports(&mut self) {
+        let from_other_accounts = self.world.chain.head().from_other_accounts;
+        let is_deposited = self.world.chain.settled().deposited_by_safe >= 32 * ETH;
+        let has_first_wallets =
+            self.signed.values().all(|(it, _)| !matches!(it.action, Action::ReplaceWallet { .. }));
+        for &member in &self.honest {
+            let node = self.world.node(member);
+            assert_eq!(node.shortfall().missing.get(), 0, "false alarm at {member}");
+
+            if self.has_history && is_deposited && has_first_wallets {
+                let assignable = node.rules().accounts().unknown_origin.get();
+                assert!(assignable <= from_other_accounts + ROUNDING, "rewards are assignable");
+            }
+        }
+    }
+
+    /// The allowed losses: a first deposit that is given up, the fee of an exit, and rounding.
     pub(super) fn judge_end(&self) {
         let chain = &self.world.chain;
         let end = chain.head();
-        for &member in &self.honest {
-            let money = end.money[member];
-            let due = match chain.blocks.iter().find(|block| block.is_complete()) {
-                Some(completed) => {
-                    let shared = chain.portion(member, 32 * ETH + end.rewards - ETH / 1_000);
-                    completed.money[member].received + shared - u128::from(end.nonce())
-                }
-                None => money.sent.saturating_sub(chain.portion(member, end.deposited_by_safe.min(ETH))),
-            };
-            assert!(money.received >= due, "{member} lacks money: {money:?}, due {due}");
+        assert!(end.is_complete() || end.deposited_by_safe <= ETH, "a large deposit is lost");
+
+        let fee = if end.is_exiting { MAX_EXIT_FEE.get() } else { 0 };
+        for (member, money) in end.money.iter().enumerate() {
+            let due = chain.due(member, end);
+            assert!(money.received + fee + ROUNDING >= due, "{member} lacks money: {money:?}, due {due}");
         }
         assert!(end.safe.balance.get() < end.money.len() as u128, "{} wei stay in the Safe", end.safe.balance);
         assert!(end.reserves.iter().all(|reserve| reserve.balance.is_zero()), "money stays in a reserve");

@@ -1,0 +1,156 @@
+//! Members who pay twice, too little, or from another account.
+
+use hearth_shared_stake::*;
+use hearth_types::Wei;
+
+use crate::chain::{ETH, account, index};
+use crate::world::{PAYOUT, World, refund};
+
+const FROM_EXCHANGE: u128 = Wei::from_milli_eth(7_998).get();
+
+fn paid_by(count: usize) -> World {
+    World::of_four().opened().paid_by(count)
+}
+
+fn send(world: &mut World, member: usize, account_number: u8, wei: u128) {
+    world.chain.pay(account(member, account_number), wei);
+    world.chain.finalize();
+}
+
+fn deposit_all(world: &mut World) {
+    world.run(&Request::Deposit);
+    world.run(&Request::Deposit);
+}
+
+#[test]
+fn double_payment_is_refunded_once_before_or_after_the_deposits_and_a_payout() {
+    let steps = [Request::Deposit, Request::Deposit, PAYOUT];
+    for refund_after in 0..=steps.len() {
+        let mut world = paid_by(4);
+        world.chain.pay(account(1, 0), 8 * ETH);
+        assert_eq!(world.propose(&refund(Scope::Excess)), Err(Refusal::NothingToRefund));
+        world.chain.finalize();
+
+        let mut requests = steps.to_vec();
+        requests.insert(refund_after, refund(Scope::Excess));
+        for request in requests {
+            if request == PAYOUT {
+                world.chain.reward(4 * ETH);
+                assert_eq!(world.review(&[ETH + 1; 4]), Err(Refusal::AboveDue));
+            }
+            world.run(&request);
+        }
+        assert_eq!(world.received(), [ETH, 9 * ETH, ETH, ETH]);
+
+        world.chain.reward(8 * ETH);
+        world.chain.finalize();
+        assert_eq!(world.review(&[0, 8 * ETH]), Err(Refusal::AboveDue));
+    }
+}
+
+#[test]
+fn overpayment_does_not_stand_in_for_another_contribution() {
+    let mut world = paid_by(3);
+    send(&mut world, 1, 0, 8 * ETH);
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));
+    assert_eq!(world.node(3).payment().unwrap().wei(), Wei::from_eth(8));
+}
+
+#[test]
+fn short_payment_from_an_exchange_counts_once_the_signers_confirm_it() {
+    let mut world = paid_by(2);
+    send(&mut world, 3, 200, FROM_EXCHANGE);
+    for (member, claim, owed) in [(3, FROM_EXCHANGE, ETH / 500), (2, 0, 8 * ETH)] {
+        let node = world.node(member);
+        assert_eq!(node.rules().claimable(), Some(Wei::new(FROM_EXCHANGE)));
+        assert_eq!(node.claim(8 * ETH), Err(Refusal::AssignmentNeeded { wei: Wei::new(FROM_EXCHANGE) }));
+        node.claim(claim).unwrap();
+
+        let payment = node.payment().unwrap();
+        assert_eq!((payment.wei().get(), payment.doubt()), (owed, None));
+        world.pay(member).unwrap();
+    }
+    world.chain.finalize();
+
+    let review = world.propose(&Request::Deposit).unwrap();
+    assert_eq!(review.assignment, [(index(3), Wei::new(FROM_EXCHANGE))].into());
+    let unconfirmed = world.node(0).rules().sign(&review.proposal, &Confirmations::default());
+    assert_eq!(unconfirmed, Err(Refusal::AssignmentUnconfirmed));
+
+    world.run(&Request::Deposit);
+    assert_eq!(world.paid(0), [Some(8 * ETH); 4]);
+    assert!(world.propose(&Request::Deposit).unwrap().assignment.is_empty());
+}
+
+#[test]
+fn unassigned_money_outlasts_a_payout_and_a_restore_but_includes_no_rewards() {
+    let mut world = paid_by(4);
+    send(&mut world, 3, 200, FROM_EXCHANGE);
+    deposit_all(&mut world);
+    world.chain.reward(4 * ETH);
+    world.run(&PAYOUT);
+    assert_eq!(world.received(), [ETH; 4]);
+
+    world.chain.reward(ETH);
+    world.chain.finalize();
+    world.nodes[0].restore();
+    assert_eq!(world.review(&[0, 0, 0, FROM_EXCHANGE + 1]), Err(Refusal::AboveDue));
+
+    let assignment = [(index(3), Wei::new(FROM_EXCHANGE))].into();
+    world.run(&Request::Refund { scope: Scope::Excess, assignment, reserved: Vec::new() });
+    assert_eq!(world.review(&[0, 0, 0, ETH]), Err(Refusal::AboveDue));
+}
+
+#[test]
+fn incoming_payment_invalidates_no_deposit_and_no_payout() {
+    let mut world = paid_by(4);
+    for request in [Request::Deposit, Request::Deposit, PAYOUT] {
+        if request == PAYOUT {
+            world.chain.reward(ETH);
+        }
+        let hash = world.agree(&request);
+        for (account_number, wei) in [(0, 1), (200, 1), (0, 9 * ETH), (200, 9 * ETH)] {
+            send(&mut world, 0, account_number, wei);
+        }
+        assert_eq!(world.execute(0, hash), Ok(true));
+        world.chain.finalize();
+    }
+}
+
+#[test]
+fn direct_completion_leaves_each_payment_with_its_payer() {
+    let mut world = paid_by(3);
+    world.chain.mine().deposits.push(32 * ETH);
+    send(&mut world, 1, 0, 8 * ETH);
+    assert_eq!(world.propose(&PAYOUT), Err(Refusal::NothingToPayOut));
+    assert_eq!(world.review(&[0, 16 * ETH + 1]), Err(Refusal::AboveDue));
+    world.run(&refund(Scope::Excess));
+    assert_eq!(world.received(), [8 * ETH, 16 * ETH, 8 * ETH, 0]);
+}
+
+#[test]
+fn overpayment_that_another_tool_has_deposited_is_not_refunded_from_the_rewards() {
+    let mut world = paid_by(3);
+    send(&mut world, 1, 0, 8 * ETH);
+    for amount in [FIRST_DEPOSIT, STAKE.saturating_sub(FIRST_DEPOSIT.get())] {
+        world.act_outside(Action::Deposit { amount });
+    }
+    world.gossip();
+    world.chain.reward(ETH);
+    world.chain.finalize();
+    assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
+}
+
+#[test]
+fn node_that_cannot_rule_out_an_overpayment_says_so() {
+    for (account_number, is_pruned) in [(0, true), (200, false)] {
+        let mut world = World::of_four().staking();
+        world.gossip();
+        send(&mut world, 1, account_number, 8 * ETH);
+        world.nodes[0].pruned = if is_pruned { world.chain.blocks.len() } else { 0 };
+
+        let review = world.propose(&PAYOUT).unwrap();
+        assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }]);
+        assert_eq!(review.doubt, Some(Doubt::Overpayment));
+    }
+}

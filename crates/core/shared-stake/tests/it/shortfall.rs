@@ -1,0 +1,120 @@
+//! What the last member's node reports after the other three have moved money with another tool.
+
+use hearth_shared_stake::*;
+use hearth_types::{ExecutionAddress, Wei};
+
+use crate::chain::{ETH, account, index};
+use crate::world::{EXIT, PAYOUT, World};
+
+const OUTSIDER: ExecutionAddress = ExecutionAddress::new([0x77; 20]);
+
+fn exited() -> World {
+    let mut world = World::of_four().staking();
+    world.run(&EXIT);
+    world.gossip();
+    world.chain.withdraw();
+    world
+}
+
+fn distribute(world: &mut World, amounts: &[u128]) {
+    world.act_outside(world.distribution(amounts).action);
+}
+
+fn call(world: &mut World, to: ExecutionAddress, eth: u64, data: &[u8]) {
+    world.run_outside(&SafeTransaction {
+        safe: world.chain.id(),
+        to,
+        value_wei: Wei::from_eth(eth),
+        data: data.to_vec(),
+        operation: Operation::Call,
+        nonce: world.chain.head().nonce(),
+    });
+}
+
+/// The missing and the unverified amount, in thousandths of an ETH.
+fn report(world: &mut World) -> [u128; 2] {
+    world.nodes[3].has_blocks = true;
+    let Shortfall { missing, unverified } = world.node(3).shortfall();
+    [missing, unverified].map(|wei| (wei.get() + DUST.get() / 2) / DUST.get())
+}
+
+#[test]
+fn theft_is_reported_with_the_amount_until_it_is_acknowledged() {
+    for thief in [account(0, 0), OUTSIDER] {
+        let mut world = exited();
+        call(&mut world, thief, 32, &[]);
+        assert_eq!(report(&mut world), [8_000, 0]);
+
+        world.nodes[3].restart();
+        world.chain.reward(100 * ETH);
+        world.chain.finalize();
+        assert_eq!(report(&mut world), [8_000, 0]);
+        world.nodes[3].state.acknowledge_shortfall();
+        assert_eq!(report(&mut world), [0, 0]);
+    }
+}
+
+#[test]
+fn small_thefts_add_up_and_are_reported_again_after_an_acknowledgement() {
+    let mut world = World::of_four().staking();
+    let mut steal_eight_times = || {
+        for _ in 0..8 {
+            world.chain.reward(DUST.get() / 2);
+            distribute(&mut world, &[DUST.get() / 2]);
+        }
+        let reported = report(&mut world);
+        world.nodes[3].state.acknowledge_shortfall();
+        reported
+    };
+    assert_eq!([steal_eight_times(), steal_eight_times()], [[1, 0], [2, 0]]);
+}
+
+#[test]
+fn theft_of_a_contribution_an_overpayment_or_a_reserve_is_reported() {
+    let mut world = World::of_four().opened().paid_by(4);
+    distribute(&mut world, &[32 * ETH]);
+    assert_eq!(report(&mut world), [8_000, 0]);
+
+    let mut world = World::of_four().staking();
+    world.chain.pay(account(3, 0), 8 * ETH);
+    distribute(&mut world, &[2 * ETH; 4]);
+    assert_eq!(report(&mut world), [6_000, 0]);
+
+    let mut world = exited();
+    world.run(&Request::Payout { reserved: vec![index(3)] });
+    assert_eq!(report(&mut world), [0, 0]);
+    world.create(0, Some(index(3)));
+    let transfer = Transfer { to: account(0, 0), wei: Wei::from_eth(8) };
+    world.act_outside(Action::Release { reserve: world.chain.plan.reserves()[3], transfer });
+    assert_eq!(report(&mut world), [8_000, 0]);
+}
+
+#[test]
+fn fair_payout_in_single_transfers_is_no_theft() {
+    let mut world = exited();
+    for member in 0..4 {
+        call(&mut world, account(member, 0), 8, &[]);
+        assert_eq!(report(&mut world), [0, 0]);
+    }
+}
+
+#[test]
+fn payout_warns_of_a_member_who_has_already_had_their_share() {
+    let mut world = exited();
+    world.nodes[0].has_blocks = true;
+    call(&mut world, account(1, 0), 8, &[]);
+    let ahead = Warning::PaidAhead { wallet: account(1, 0), wei: Wei::from_eth(8) };
+    assert_eq!(world.propose(&PAYOUT).unwrap().warnings, [ahead]);
+}
+
+#[test]
+fn money_that_an_unknown_contract_or_a_module_moves_is_unverified() {
+    let mut world = exited();
+    call(&mut world, OUTSIDER, 32, b"call");
+    assert_eq!(report(&mut world), [0, 32_000]);
+
+    let mut world = World::of_four().opened().paid_by(4);
+    world.chain.mine().safe.balance = Wei::ETH;
+    world.chain.finalize();
+    assert_eq!(report(&mut world), [0, 31_000]);
+}
