@@ -6,6 +6,8 @@ use hearth_types::{Gwei, Wei};
 pub const STAKE: Gwei = Gwei::new(32_000_000_000);
 /// The deposit that sets the withdrawal address. The deposit contract accepts no smaller one.
 pub const FIRST_DEPOSIT: Gwei = Gwei::new(1_000_000_000);
+/// The rest of the stake.
+pub(crate) const SECOND_DEPOSIT: Gwei = STAKE.saturating_sub(FIRST_DEPOSIT.get());
 /// Anyone can afford to send less than this, so it puts no member's payment in doubt.
 pub const DUST: Wei = Wei::from_milli_eth(1);
 

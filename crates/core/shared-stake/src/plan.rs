@@ -154,10 +154,19 @@ impl Plan {
 
     /// The largest payout that gives no member more than their amount here.
     pub(crate) fn largest_payout_within(&self, amounts: &[Wei]) -> Vec<Wei> {
-        let totals = self.members.iter().zip(amounts).filter_map(|(member, wei)| {
-            wei.get().saturating_mul(STAKE.get().into()).checked_div(member.part.get().into())
-        });
-        self.divide(Wei::new(totals.min().unwrap_or(0)))
+        self.divide(self.implied_totals(amounts).min().unwrap_or_default())
+    }
+
+    /// The total of the smallest payout that gives each member their amount here, apart from rounding.
+    pub(crate) fn smallest_total_covering(&self, amounts: &[Wei]) -> Wei {
+        self.implied_totals(amounts).max().unwrap_or_default()
+    }
+
+    /// For each member, the total of the payout in which they get this amount.
+    fn implied_totals(&self, amounts: &[Wei]) -> impl Iterator<Item = Wei> {
+        self.members.iter().zip(amounts).filter_map(|(member, wei)| {
+            wei.get().saturating_mul(STAKE.get().into()).checked_div(member.part.get().into()).map(Wei::new)
+        })
     }
 
     pub fn risk(&self) -> String {

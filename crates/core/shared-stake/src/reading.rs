@@ -170,7 +170,8 @@ impl Reading {
     pub(crate) fn events(&self, safe: ExecutionAddress, blocks: RangeInclusive<u64>) -> Vec<Event> {
         let logs = self.logs.iter().filter(|log| log.contract == safe && blocks.contains(&log.block.number));
         let sorted = BTreeMap::from_iter(logs.map(|log| ((log.block.number, log.index), log)));
-        sorted.into_values().filter_map(Event::decode).collect()
+        let is_from_itself = |event: &Event| matches!(event, Event::Received { from, .. } if *from == safe);
+        sorted.into_values().filter_map(Event::decode).filter(|event| !is_from_itself(event)).collect()
     }
 
     /// The finalized block, if the ledger can advance to it.

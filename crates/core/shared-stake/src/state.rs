@@ -3,7 +3,7 @@
 use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
-use crate::amount::{FIRST_DEPOSIT, STAKE};
+use crate::amount::{FIRST_DEPOSIT, SECOND_DEPOSIT, STAKE};
 use crate::cluster::{Cluster, NodeId};
 use crate::codec::find_all;
 use crate::entry::{ENTRY_MARK, Entry, MAX_NOTE_BYTES, Note, TRIAL_MARK, Trial};
@@ -179,9 +179,11 @@ impl SharedStake {
     pub(crate) fn ledger_until(&self, until: Finalized, cluster: &Cluster, reading: &Reading) -> Ledger {
         // A restored node recognizes the usual proposals without a peer.
         let guess = |hash, nonce| {
-            let rest = STAKE.saturating_sub(FIRST_DEPOSIT.get());
-            let usual =
-                [Action::Deposit { amount: FIRST_DEPOSIT }, Action::Deposit { amount: rest }, Action::Cancel];
+            let usual = [
+                Action::Deposit { amount: FIRST_DEPOSIT },
+                Action::Deposit { amount: SECOND_DEPOSIT },
+                Action::Cancel,
+            ];
             usual
                 .into_iter()
                 .map(|action| Proposal { nonce, action })

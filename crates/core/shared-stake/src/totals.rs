@@ -15,7 +15,7 @@ use hearth_types::{ExecutionAddress, Wei};
 use crate::amount::{DUST, FIRST_DEPOSIT, STAKE, portion_rounded_up};
 use crate::ledger::{Executed, Ledger, Record};
 use crate::outflow::Outflow;
-use crate::proposal::Transfer;
+use crate::proposal::{Action, Proposal, Transfer};
 use crate::reading::Reading;
 use crate::roster::Roster;
 use crate::stake::Phase;
@@ -29,6 +29,10 @@ pub(crate) struct MemberTotals {
     pub(crate) refunded: Wei,
     /// All common money that they have received.
     pub(crate) paid_out: Wei,
+    /// Assignable money that they have received without this node's member confirming it.
+    unconfirmed: Wei,
+    /// The least that their reserve must have.
+    pub(crate) in_reserve: Wei,
     /// What they are due, but neither the Safe nor their reserve can cover.
     pub(crate) missing: Wei,
 }
@@ -52,8 +56,10 @@ pub(crate) struct Totals {
     /// Common money that went to addresses outside the plan.
     sent_to_outsiders: Wei,
     exit_fees: Wei,
-    /// Money that has left the Safe, rightly or wrongly, without this node being able to tell.
-    pub(crate) unverified: Wei,
+    /// Money that has left the Safe for an unknown recipient.
+    pub(crate) vanished: Wei,
+    /// Money whose recipient is known, but not whether it was theirs.
+    pub(crate) unconfirmed: Wei,
     /// Whether the Safe has done anything whose effect this node doesn't know.
     pub(crate) has_blind_spot: bool,
 }
@@ -62,11 +68,19 @@ impl Totals {
     pub(crate) fn new(ledger: &Ledger, roster: &Roster, reading: &Reading) -> Self {
         let current = Record::Balance { wei: ledger.balance, phase: reading.stake.phase() };
         let records = Vec::from_iter(ledger.records().iter().chain([&current]));
-        let last_funding = records.iter().rposition(|record| shows_funding(record));
+        let last_funding = last_proof_of_funding(&records);
 
         let members = vec![MemberTotals::default(); roster.plan().members().len()];
         let totals = Self { members, ..Self::default() };
-        let mut replay = Replay { totals, roster, owners: reading.owners(), phase: Phase::Unclear };
+        let mut replay = Replay {
+            totals,
+            ledger,
+            roster,
+            owners: reading.owners(),
+            replaced: Vec::new(),
+            phase: Phase::Unclear,
+            known_common: Wei::ZERO,
+        };
         for (index, record) in records.into_iter().enumerate() {
             replay.update_phase(record, Some(index) <= last_funding);
             replay.apply(record);
@@ -125,23 +139,41 @@ impl Totals {
     }
 }
 
-/// Whether the validator can't have earned anything before this record.
-fn shows_funding(record: &Record) -> bool {
-    match record {
-        Record::Balance { phase, .. } => *phase == Phase::Funding,
-        Record::Executed(executed) => {
-            executed.outflows().iter().flatten().any(|outflow| matches!(outflow, Outflow::Deposit(_)))
+/// The last record before which the validator can't have earned anything.
+fn last_proof_of_funding(records: &[&Record]) -> Option<usize> {
+    let mut last = None;
+    // From then on, a beacon node that shows no stake may be lying, or unable to find the validator after a fork.
+    let mut may_have_deposited = false;
+
+    for (index, record) in records.iter().enumerate() {
+        match record {
+            Record::Balance { phase: Phase::Funding, .. } if !may_have_deposited => last = Some(index),
+            Record::Gap { .. } => may_have_deposited = true,
+            Record::Executed(executed) => match executed.outflows().as_deref() {
+                None => may_have_deposited = true,
+                Some([Outflow::Deposit(wei)]) => {
+                    last = Some(index);
+                    may_have_deposited = *wei > Wei::from_gwei(FIRST_DEPOSIT);
+                }
+                Some(_) => {}
+            },
+            _ => {}
         }
-        _ => false,
     }
+    last
 }
 
 struct Replay<'a> {
     totals: Totals,
+    ledger: &'a Ledger,
     roster: &'a Roster,
     /// The Safe's owners today.
     owners: &'a [ExecutionAddress],
+    /// Wallets that the members have replaced so far.
+    replaced: Vec<ExecutionAddress>,
     phase: Phase,
+    /// The common money of the last balance that is certainly still there. Missing logs don't put it in doubt.
+    known_common: Wei,
 }
 
 impl Replay<'_> {
@@ -153,7 +185,9 @@ impl Replay<'_> {
             self.phase = Phase::Funding;
         } else if matches!(record, Record::Balance { phase: Phase::Staking, .. }) {
             self.phase = Phase::Staking;
-        } else if self.phase == Phase::Funding {
+        } else if self.phase == Phase::Funding
+            || matches!(record, Record::Balance { phase: Phase::Funding, .. })
+        {
             self.phase = Phase::Unclear;
         }
     }
@@ -191,12 +225,16 @@ impl Replay<'_> {
     fn note_unknown_outflow(&mut self) {
         self.totals.has_blind_spot = true;
         self.totals.doubt_held_money();
+        self.known_common = Wei::ZERO;
+        if self.phase != Phase::Staking {
+            self.note_missing_payments();
+        }
     }
 
     fn apply_balance(&mut self, balance: Wei, reported: Phase) {
         let vanished = self.totals.balance.saturating_sub(balance);
         if !vanished.is_zero() {
-            add(&mut self.totals.unverified, vanished);
+            add(&mut self.totals.vanished, vanished);
             self.note_unknown_outflow();
         }
 
@@ -206,16 +244,28 @@ impl Replay<'_> {
             self.totals.unassigned = self.totals.unowned();
         }
         self.totals.limit_assignable_to_balance();
+
+        let wrongly_doubted = self.known_common.saturating_sub(self.totals.common());
+        take(&mut self.totals.doubtful, wrongly_doubted);
+        self.known_common = self.totals.common();
     }
 
     fn apply_execution(&mut self, executed: &Executed) {
         let Some(outflows) = executed.outflows() else { return self.note_unknown_outflow() };
 
+        if let Some(Proposal { action: Action::ReplaceWallet { old, new, .. }, .. }) = executed.proposal {
+            self.replaced.retain(|wallet| *wallet != new);
+            self.replaced.push(old);
+        }
+        if !outflows.is_empty() {
+            self.known_common = Wei::ZERO;
+        }
+
         let mut transfers = Vec::new();
         for outflow in outflows {
             match outflow {
                 Outflow::Transfer { to, .. } | Outflow::FromReserve { to, .. }
-                    if self.is_unconfirmed_owner(to) =>
+                    if self.is_unconfirmed_wallet(to) =>
                 {
                     return self.note_unknown_outflow();
                 }
@@ -231,8 +281,9 @@ impl Replay<'_> {
         self.apply_transfers(&transfers, executed.is_approved);
     }
 
-    fn is_unconfirmed_owner(&self, wallet: ExecutionAddress) -> bool {
-        self.owners.contains(&wallet) && self.roster.beneficiary(wallet).is_none()
+    fn is_unconfirmed_wallet(&self, wallet: ExecutionAddress) -> bool {
+        let is_new = self.owners.contains(&wallet) || self.ledger.replaced_by(wallet, self.roster).is_some();
+        is_new && self.roster.beneficiary(wallet).is_none()
     }
 
     /// The signers of a deposit confirm that assignable money covers whatever a member's own payments don't. The first
@@ -257,7 +308,7 @@ impl Replay<'_> {
             } else {
                 // Either a payment has no log, or another tool has spent an overpayment in its place.
                 let overpaid = member.held.saturating_sub(needed);
-                take(&mut member.held, overpaid.min(unexplained));
+                add(&mut self.totals.unconfirmed, take(&mut member.held, overpaid.min(unexplained)));
             }
             add(&mut member.deposited, take(&mut member.held, portion_rounded_up(wei, planned.part)));
         }

@@ -5,8 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use super::review::Findings;
 use super::{Kind, Rules, VerifiedSafe, differences};
-use crate::amount::{DUST, FIRST_DEPOSIT, STAKE, portion_rounded_up, without_dust};
+use crate::amount::{DUST, FIRST_DEPOSIT, SECOND_DEPOSIT, STAKE, portion_rounded_up};
 use crate::cluster::Cluster;
+use crate::proposal::Action;
 use crate::reading::Reading;
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
@@ -44,15 +45,15 @@ impl Rules<'_> {
             Stake::Unknown => Err(Refusal::StakeUnknown),
             Stake::Elsewhere => Err(Refusal::StakeElsewhere),
             Stake::Complete { .. } => Err(Refusal::StakeComplete),
-            Stake::Incomplete { deposited, missing, is_settling } => {
+            Stake::Incomplete { deposited, is_settling, .. } => {
                 // The beacon nodes may be behind the execution client.
                 let is_final = !is_settling && Wei::from_gwei(deposited) >= self.head.deposited;
                 require(is_final, Refusal::DepositNotFinal)?;
 
-                // Direct deposits don't count until the Safe has made its own first one. The second has no signature,
-                // and is lost if the beacon nodes have made them up.
+                // Direct deposits replace none of the Safe's. A beacon node can make them up, and only the Safe's own 32
+                // ETH free the payouts from the beacon nodes. The chain returns any surplus.
                 let is_first = deposited.get() == 0 || self.head.has_not_deposited();
-                Ok(if is_first { FIRST_DEPOSIT } else { missing })
+                Ok(if is_first { FIRST_DEPOSIT } else { SECOND_DEPOSIT })
             }
         }
     }
@@ -62,8 +63,8 @@ impl Rules<'_> {
         let not_deposited = Wei::from_gwei(STAKE).saturating_sub(totals.deposited);
         let remaining = match self.stake {
             _ if self.seems_complete => Wei::ZERO,
-            Stake::Incomplete { missing, .. } if totals.has_blind_spot => {
-                Wei::from_gwei(missing).min(not_deposited)
+            Stake::Incomplete { deposited, .. } if totals.has_blind_spot && deposited.get() > 0 => {
+                Wei::from_gwei(SECOND_DEPOSIT).min(not_deposited)
             }
             _ => not_deposited,
         };
@@ -76,22 +77,24 @@ impl Rules<'_> {
         differences(&self.contributions(totals), &held)
     }
 
-    /// This member's claim, unless the unassigned money has changed since.
+    fn current_claim(&self) -> Option<Claim> {
+        self.state
+            .claim
+            .filter(|claim| claim.nonce == self.reading.nonce() && claim.own <= self.head.assignable())
+    }
+
+    /// How much of the unassigned money this member says they sent.
     pub fn claimed(&self) -> Option<Wei> {
-        let claim = self.state.claim?;
-        let change = claim.out_of.get().abs_diff(self.head.assignable().get());
-        if claim.nonce != self.reading.nonce() || change >= DUST.get() {
-            return None;
-        }
-        Some(claim.own)
+        Some(self.current_claim()?.own)
     }
 
     /// The unassigned money to ask this member about before they pay.
     pub fn claimable(&self) -> Option<Wei> {
-        if self.claimed().is_some() || self.owed(&self.head).is_zero() {
+        let answered = self.current_claim().map_or(Wei::ZERO, |claim| claim.out_of);
+        if self.head.assignable().saturating_sub(answered) < DUST || self.owed(&self.head).is_zero() {
             return None;
         }
-        without_dust(self.head.assignable()).nonzero()
+        Some(self.head.assignable())
     }
 
     /// What this node's member still has to pay.
@@ -102,9 +105,15 @@ impl Rules<'_> {
 
     /// What the deposit lacks even if all unassigned money is assigned. No overpayment stands in for another member.
     fn lacking(&self, totals: &Totals) -> Wei {
-        let unpaid: Wei = self.unpaid(totals).iter().sum();
-        let lacking = unpaid.saturating_sub(totals.assignable());
-        if self.claimed().is_some() { lacking.max(self.owed(totals)) } else { lacking }
+        let unpaid = self.unpaid(totals);
+        let total: Wei = unpaid.iter().sum();
+        let lacking = total.saturating_sub(totals.assignable());
+        let Some(claimed) = self.claimed() else { return lacking };
+
+        // Money that this member has claimed covers nobody else, and the rest doesn't cover them.
+        let of_others = total.saturating_sub(self.own(&unpaid).unwrap_or_default());
+        let unclaimed = totals.assignable().saturating_sub(claimed);
+        lacking.max(of_others.saturating_sub(unclaimed).saturating_add(self.owed(totals)))
     }
 
     /// Whether the Safe has every member's own contribution, finalized or not.
@@ -124,12 +133,22 @@ impl Rules<'_> {
     }
 
     pub(super) fn review_deposit(&self, amount: Gwei) -> Result<Findings, Refusal> {
-        require(amount == self.due_deposit()?, Refusal::OtherDeposit)?;
+        require(amount == self.due_deposit()? || self.is_agreed_top_up(amount), Refusal::OtherDeposit)?;
 
         let mut findings = Findings::new(Kind::Deposit);
         self.assign(&mut findings, self.unpaid(&self.settled));
         findings.doubt = self.stake_doubt();
         Ok(findings)
+    }
+
+    /// After a direct deposit, earlier versions propose only what the validator lacks. That stays valid once a second
+    /// member has signed it.
+    fn is_agreed_top_up(&self, amount: Gwei) -> bool {
+        let completes = matches!(self.stake, Stake::Incomplete { missing, .. } if missing == amount);
+        let mut proposals = self.state.pool.proposals.values();
+        completes
+            && !self.head.has_not_deposited()
+            && proposals.any(|it| it.proposal.action == Action::Deposit { amount } && it.signatures.len() > 1)
     }
 
     /// Shown with a payment.

@@ -34,10 +34,6 @@ impl Rules<'_> {
 
     /// The amount that a new payout divides.
     pub(super) fn payable(&self) -> Wei {
-        // Without the validator, its withdrawals look like unassigned payments.
-        if matches!(self.stake, Stake::Incomplete { .. }) {
-            return self.head.unowned();
-        }
         self.head.unowned().saturating_sub(without_dust(self.head.unassigned))
     }
 
@@ -61,7 +57,7 @@ impl Rules<'_> {
     }
 
     /// Members who have received more than their share through another tool. They may have agreed on that.
-    fn uneven_payouts(&self) -> impl Iterator<Item = Warning> {
+    pub(super) fn uneven_payouts(&self) -> impl Iterator<Item = Warning> {
         let paid_out = Vec::from_iter(self.head.members.iter().map(|member| member.paid_out));
         let ahead = differences(&paid_out, &self.state.plan().largest_payout_within(&paid_out));
         let members = self.state.roster.wallets().into_iter().zip(ahead);

@@ -47,6 +47,12 @@ impl Rules<'_> {
                     findings.warnings.push(Warning::LeftInSafe { wallet, wei });
                 }
             }
+        }
+
+        // If the beacon nodes have made up the rest of the stake, this "overpayment" is a contribution.
+        let rests_on_beacon_nodes =
+            self.seems_complete && self.settled.deposited == Wei::from_gwei(FIRST_DEPOSIT);
+        if scope == Scope::All || rests_on_beacon_nodes {
             findings.warnings.extend(self.lost_deposit().map(|wei| Warning::DepositStays { wei }));
         }
         Ok(findings)

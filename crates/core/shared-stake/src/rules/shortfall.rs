@@ -35,15 +35,23 @@ impl ShortfallAlert {
 impl Rules<'_> {
     /// As of the finalized block.
     fn shortfall(&self) -> Shortfall {
-        let unverified = self.settled.unverified.max(self.untraced_stake());
-        let own = self.own(&self.settled.members).map_or(Wei::ZERO, |own| own.missing);
+        let own = self.own(&self.settled.members).unwrap_or_default();
+        let unreadable = self.settled.vanished.max(self.untraced_stake());
 
         // The member may have received their money in a transfer that this node couldn't read.
-        let maybe_received = if self.settled.has_blind_spot { own.min(unverified) } else { Wei::ZERO };
+        let maybe_received = own.missing.min(unreadable);
+        let unverified = [unreadable, maybe_received, self.settled.unconfirmed, self.untraced_reserve()];
         Shortfall {
-            missing: without_dust(own.saturating_sub(maybe_received)),
-            unverified: without_dust(unverified),
+            missing: without_dust(own.missing.saturating_sub(maybe_received)),
+            unverified: without_dust(unverified.into_iter().sum()),
         }
+    }
+
+    /// A changed Safe can approve a transaction of a reserve without executing one itself.
+    fn untraced_reserve(&self) -> Wei {
+        let balances = Vec::from_iter(self.reading.reserves.iter().map(|reserve| reserve.balance));
+        let booked = self.own(&self.head.members).unwrap_or_default().in_reserve;
+        booked.saturating_sub(self.own(&balances).unwrap_or_default())
     }
 
     /// The stake can arrive and leave between two readings without changing the balance.
@@ -72,7 +80,22 @@ impl SharedStake {
             return;
         }
 
-        let mut current = self.rules(cluster, reading).shortfall();
+        let rules = self.rules(cluster, reading);
+        let mut current = rules.shortfall();
+
+        // Rewards can cover a loss for a while, but only even payouts make it good.
+        if current.missing.is_zero()
+            && rules.uneven_payouts().next().is_none()
+            && !self.shortfall.has_new_loss()
+        {
+            self.shortfall.acknowledged.missing = Wei::ZERO;
+            self.shortfall.reported.missing = Wei::ZERO;
+        }
+        if reading.stake != Stake::Unknown {
+            self.shortfall.acknowledged.unverified =
+                self.shortfall.acknowledged.unverified.min(current.unverified);
+        }
+
         if self.shortfall.has_new_loss() {
             current.missing = current.missing.max(self.shortfall.reported.missing);
         }

@@ -6,7 +6,7 @@ use alloy_primitives::U256;
 use hearth_types::Wei;
 
 use super::{Totals, add, take};
-use crate::amount::DUST;
+use crate::amount::{DUST, without_dust};
 use crate::plan::Plan;
 
 impl Totals {
@@ -27,7 +27,8 @@ impl Totals {
         let deficit = total_due.saturating_sub(available);
 
         for (member, due) in self.members.iter_mut().zip(dues) {
-            add(&mut member.missing, pro_rata(deficit, due, total_due));
+            // What was booked as their refund may have been the first transfer of a payout.
+            add(&mut member.missing, pro_rata(deficit, due, total_due).saturating_sub(member.unconfirmed));
 
             // A payment from a member who has received too much may be a repayment.
             let above_due = member.held.saturating_sub(due);
@@ -35,6 +36,11 @@ impl Totals {
                 add(&mut self.doubtful, take(&mut member.held, above_due));
             }
         }
+
+        // After uneven transfers, the money that would even them out isn't simply everyone's.
+        let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
+        let behind = plan.smallest_total_covering(&paid_out).saturating_sub(paid_out.iter().sum());
+        add(&mut self.doubtful, without_dust(behind));
 
         // Otherwise the first member to get a refund would leave the whole loss to the others.
         if self.held() > self.balance.saturating_add(self.exit_fees) {

@@ -1,8 +1,8 @@
 //! Books executed transfers as refunds or payouts. The transaction itself doesn't say which it is.
 
-use hearth_types::{ExecutionAddress, Wei};
+use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 
-use super::{Replay, Totals, add, take};
+use super::{MemberTotals, Replay, Totals, add, take};
 use crate::proposal::Transfer;
 use crate::stake::Phase;
 
@@ -18,9 +18,12 @@ impl Replay<'_> {
         let mut amounts = vec![Wei::ZERO; self.totals.members.len()];
         let mut to_outsiders = Wei::ZERO;
         for &Transfer { to, wei } in transfers.iter().filter(|it| it.to != self.roster.plan().safe()) {
-            let of_member = self.roster.beneficiary(to).and_then(|member| amounts.get_mut(member.as_usize()));
+            let of_member = self.recipient(to).and_then(|member| amounts.get_mut(member.as_usize()));
             add(of_member.unwrap_or(&mut to_outsiders), wei);
             take(&mut self.totals.balance, wei);
+            if let Some(member) = self.owner_of_reserve(to) {
+                add(&mut member.in_reserve, wei);
+            }
         }
 
         let payout = self.payout_within(&amounts);
@@ -39,6 +42,9 @@ impl Replay<'_> {
             let common = self.spend_unowned(amount.saturating_sub(own), is_approved);
             add(&mut member.refunded, amount.saturating_sub(common));
             add(&mut member.paid_out, common);
+            if !is_approved {
+                add(&mut member.unconfirmed, amount.saturating_sub(own).saturating_sub(common));
+            }
         }
         self.totals.members = members;
 
@@ -67,12 +73,12 @@ impl Replay<'_> {
         let assigned = self.totals.take_assignable(wei);
         let rest = wei.saturating_sub(assigned);
         if !is_approved {
-            add(&mut self.totals.unverified, assigned);
+            add(&mut self.totals.unconfirmed, assigned);
         }
 
         match self.phase {
             Phase::Staking => return rest,
-            Phase::Unclear if !is_approved => add(&mut self.totals.unverified, rest),
+            Phase::Unclear if !is_approved => add(&mut self.totals.unconfirmed, rest),
             // Either a payment has no log, or the balance no longer covers what is held for the others.
             Phase::Unclear | Phase::Funding => {}
         }
@@ -80,12 +86,23 @@ impl Replay<'_> {
     }
 
     pub(super) fn apply_release(&mut self, reserve: ExecutionAddress, Transfer { to, wei }: Transfer) {
-        let Some(owner) = self.roster.position_of_reserve(reserve) else { return };
-        if self.roster.beneficiary(to) == Some(owner) {
-            return;
-        }
-        if let Some(member) = self.totals.members.get_mut(owner.as_usize()) {
+        let reaches_owner = self.recipient(to) == self.roster.position_of_reserve(reserve);
+        let Some(member) = self.owner_of_reserve(reserve) else { return };
+        take(&mut member.in_reserve, wei);
+        if !reaches_owner {
             add(&mut member.missing, wei);
         }
+    }
+
+    /// The member who gets money sent to this address. A replaced wallet may be lost or stolen.
+    fn recipient(&self, address: ExecutionAddress) -> Option<MemberIndex> {
+        if self.replaced.contains(&address) && self.roster.position(address).is_none() {
+            return None;
+        }
+        self.roster.beneficiary(address)
+    }
+
+    fn owner_of_reserve(&mut self, address: ExecutionAddress) -> Option<&mut MemberTotals> {
+        self.totals.members.get_mut(self.roster.position_of_reserve(address)?.as_usize())
     }
 }

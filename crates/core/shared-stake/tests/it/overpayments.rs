@@ -136,6 +136,8 @@ fn overpayment_that_another_tool_has_deposited_is_not_refunded_from_the_rewards(
         world.act_outside(Action::Deposit { amount });
     }
     world.gossip();
+    assert_eq!(world.node(1).shortfall().unverified, Wei::from_eth(8));
+
     world.chain.reward(ETH);
     world.chain.finalize();
     assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
@@ -145,6 +147,8 @@ fn overpayment_that_another_tool_has_deposited_is_not_refunded_from_the_rewards(
 fn node_that_cannot_rule_out_an_overpayment_says_so() {
     for (account_number, is_pruned) in [(0, true), (200, false)] {
         let mut world = World::of_four().staking();
+        world.chain.reward(ETH);
+        world.chain.finalize();
         world.gossip();
         send(&mut world, 1, account_number, 8 * ETH);
         world.nodes[0].pruned = if is_pruned { world.chain.blocks.len() } else { 0 };
@@ -153,4 +157,37 @@ fn node_that_cannot_rule_out_an_overpayment_says_so() {
         assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }]);
         assert_eq!(review.doubt, Some(Doubt::Overpayment));
     }
+}
+
+#[test]
+fn direct_deposit_does_not_shorten_the_safes_own() {
+    let mut world = paid_by(4);
+    world.run(&Request::Deposit);
+    world.chain.mine().deposits.push(ETH);
+    world.chain.finalize();
+
+    // An earlier version proposes 30 ETH here.
+    let top_up = Proposal { nonce: 1, action: Action::Deposit { amount: Wei::from_eth(30).to_gwei_floor() } };
+    for (signer, refusal) in [(3, Some(Refusal::OtherDeposit)), (2, None)] {
+        let entry = world.forge(account(signer, 0), top_up.clone());
+        world.node(0).import(&entry.to_string()).unwrap();
+        assert_eq!(world.node(0).rules().review(&top_up).err(), refusal);
+    }
+
+    world.run(&Request::Deposit);
+    assert!(world.node(0).state.is_fully_deposited());
+}
+
+#[test]
+fn claim_outlasts_a_later_payment_and_covers_nobody_else() {
+    let mut world = paid_by(2);
+    send(&mut world, 3, 200, FROM_EXCHANGE);
+    world.node(3).claim(FROM_EXCHANGE).unwrap();
+    send(&mut world, 0, 200, ETH);
+    assert_eq!(world.node(3).payment().unwrap().wei(), Wei::from_milli_eth(2));
+
+    let mut world = paid_by(3);
+    send(&mut world, 0, 200, 8 * ETH);
+    world.node(0).claim(8 * ETH).unwrap();
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));
 }

@@ -104,7 +104,53 @@ fn payout_warns_of_a_member_who_has_already_had_their_share() {
     world.nodes[0].has_blocks = true;
     call(&mut world, account(1, 0), 8, &[]);
     let ahead = Warning::PaidAhead { wallet: account(1, 0), wei: Wei::from_eth(8) };
-    assert_eq!(world.propose(&PAYOUT).unwrap().warnings, [ahead]);
+    let review = world.propose(&PAYOUT).unwrap();
+    assert_eq!((review.warnings.last(), review.doubt), (Some(&ahead), Some(Doubt::Overpayment)));
+}
+
+#[test]
+fn overpayment_and_a_gift_survive_a_payout_in_single_transfers() {
+    let mut world = exited();
+    world.chain.pay(account(3, 0), 8 * ETH);
+    (0..4).for_each(|member| call(&mut world, account(member, 0), 8, &[]));
+    assert_eq!(report(&mut world), [0, 0]);
+    let rest = world.distribution(&[0, 0, 0, 8 * ETH]);
+    assert_eq!(world.node(3).rules().review(&rest).unwrap().assignment, [(index(3), Wei::from_eth(8))].into());
+
+    let mut world = exited();
+    world.chain.pay(account(0, 200), 4 * ETH);
+    (0..4).rev().for_each(|member| call(&mut world, account(member, 0), 9, &[]));
+    assert_eq!(report(&mut world), [0, 4_000]);
+}
+
+#[test]
+fn earlier_unverified_amount_hides_no_theft() {
+    let mut world = exited();
+    world.chain.pay(account(0, 200), 8 * ETH);
+    distribute(&mut world, &[8 * ETH]);
+    call(&mut world, OUTSIDER, 0, &keccak(b"enableModule(address)")[..4]);
+    assert_eq!(report(&mut world), [0, 8_000]);
+    world.nodes[3].state.acknowledge_shortfall();
+
+    distribute(&mut world, &[32 * ETH]);
+    assert_eq!(report(&mut world), [8_000, 0]);
+}
+
+#[test]
+fn share_that_goes_to_a_replaced_wallet_or_leaves_the_reserve_unseen_is_reported() {
+    let mut world = exited();
+    let new = account(3, 1);
+    world.node(3).prove(new);
+    world.gossip();
+    world.run(&Request::ReplaceWallet { position: index(3), new });
+    world.node(3).confirm(new).unwrap();
+    distribute(&mut world, &[8 * ETH; 4]);
+    assert_eq!(report(&mut world), [8_000, 0]);
+
+    let mut world = exited();
+    world.run(&Request::Payout { reserved: vec![index(3)] });
+    world.chain.mine().reserves[3].balance = Wei::ZERO;
+    assert_eq!(report(&mut world), [0, 8_000]);
 }
 
 #[test]

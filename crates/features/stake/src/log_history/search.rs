@@ -38,7 +38,7 @@ pub(crate) struct FoundLogs {
     pub(crate) logs: Vec<ContractLog>,
     /// Some logs were pruned, or were too many.
     pub(crate) has_gaps: bool,
-    /// The client has no logs before this block.
+    /// Logs before this block are missing.
     pub(crate) pruned_before: Option<u64>,
 }
 
@@ -149,6 +149,7 @@ impl Search {
             self.found.pruned_before = self.found.pruned_before.max(Some(self.scanner.remaining().end));
         }
         if end == QueryEnd::Flooded && *query == self.query.since_creation {
+            self.found.pruned_before = Some(self.blocks.end);
             let single = |value: &LogTopic| LogQuery { first_values: vec![*value], ..query.clone() };
             self.pending.extend(self.query.essential_values.iter().map(single));
         }

@@ -1,5 +1,6 @@
 //! The honest members deposit and get their money while the liar signs nothing, rejects ETH and sends dust.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
@@ -85,6 +86,11 @@ impl Search {
 
     fn pay_out(&mut self, dust: u128) {
         if self.world.chain.head().is_complete() {
+            // A node that has lost logs would include the liar's overpayment, so the best informed one proposes.
+            self.honest.sort_by_cached_key(|member| {
+                let accounts = self.world.node(*member).rules().accounts().members;
+                Reverse(accounts.iter().map(|account| account.overpaid).sum::<Wei>())
+            });
             self.enforce_unless_empty(&Request::Payout { reserved: vec![index(self.liar)] }, dust);
         }
     }
