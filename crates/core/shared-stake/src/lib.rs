@@ -16,6 +16,7 @@
 //! stored            state         all that a node stores, and the steps that change it
 //!                   ledger        final payments and executions
 //!                   pool          trials, and proposals with their signatures
+//!                   answers       the member's claim, and the shortfall that they have acknowledged
 //! verdicts          totals        whose money is in the Safe, from the ledger
 //!                   rules         what may be created, paid, signed and executed, and each member's account
 //!                   refusal       reasons against it, and their sentences
@@ -38,6 +39,7 @@
 
 pub mod abi;
 mod amount;
+mod answers;
 mod cluster;
 mod codec;
 mod contracts;
@@ -58,6 +60,7 @@ mod transaction;
 mod warning;
 
 pub use amount::{DUST, FIRST_DEPOSIT, STAKE, portion};
+pub use answers::Shortfall;
 pub use cluster::{Cluster, NodeId, Recover, Validator};
 pub use contracts::{
     Contract, FACTORY, FALLBACK_HANDLER_SLOT, GUARD_SLOT, MULTI_SEND, SENTINEL, SINGLETON_SLOT, SafeSetup,
@@ -73,7 +76,7 @@ pub use refusal::{Change, Refusal};
 pub use roster::{CheckedCall, Recipient, Roster};
 pub use rules::{
     Account, Accounts, Confirmations, Execution, Kind, NewOwner, OpenProposal, Request, Review, Rules, Scope,
-    Shortfall, Signable, Step, VerifiedSafe,
+    Signable, Step, VerifiedSafe,
 };
 pub use stake::{BeaconReading, Life, QueuedDeposit, Stake, ValidatorState};
 pub use state::{Payment, SharedStake};

@@ -25,14 +25,11 @@ mod shortfall;
 mod sign;
 
 pub use accounts::{Account, Accounts, Step};
-pub(crate) use funding::Claim;
 pub use owners::NewOwner;
 pub use propose::Request;
 pub use refund::Scope;
 pub use review::{Kind, Review};
 pub use safe::VerifiedSafe;
-pub use shortfall::Shortfall;
-pub(crate) use shortfall::ShortfallAlert;
 pub use sign::{Confirmations, Execution, OpenProposal, Signable};
 
 use hearth_types::Wei;

@@ -4,6 +4,7 @@ use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::amount::{FIRST_DEPOSIT, SECOND_DEPOSIT, STAKE};
+use crate::answers::{Claim, ShortfallAlert};
 use crate::cluster::{Cluster, NodeId};
 use crate::codec::find_all;
 use crate::entry::{ENTRY_MARK, Entry, MAX_NOTE_BYTES, Note, TRIAL_MARK, Trial};
@@ -15,7 +16,6 @@ use crate::proposal::{Action, Decoded, Proposal};
 use crate::reading::{Event, Finalized, Reading};
 use crate::refusal::{Refusal, require};
 use crate::roster::Roster;
-use crate::rules::{Claim, ShortfallAlert};
 use crate::stake::Stake;
 use crate::transaction::{SafeTransaction, Signature};
 use crate::warning::Doubt;

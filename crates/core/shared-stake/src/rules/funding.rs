@@ -1,11 +1,11 @@
 //! The payment and the deposit that are due.
 
 use hearth_types::{Gwei, Wei};
-use serde::{Deserialize, Serialize};
 
 use super::review::Findings;
 use super::{Kind, Rules, VerifiedSafe, differences};
 use crate::amount::{DUST, FIRST_DEPOSIT, SECOND_DEPOSIT, STAKE, portion_rounded_up};
+use crate::answers::Claim;
 use crate::cluster::Cluster;
 use crate::proposal::Action;
 use crate::reading::Reading;
@@ -14,16 +14,6 @@ use crate::stake::Stake;
 use crate::state::{Payment, SharedStake};
 use crate::totals::Totals;
 use crate::warning::{Doubt, Warning};
-
-/// How much of the unassigned money this node's member says they sent. It only lowers what their own node asks them to
-/// pay. The money becomes theirs when the signers of a deposit or a refund confirm it.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub(crate) struct Claim {
-    own: Wei,
-    /// The unassigned money and the Safe's nonce at that time. When either changes, the member is asked again.
-    out_of: Wei,
-    nonce: u64,
-}
 
 impl SharedStake {
     /// Takes the member's word on how much of the unassigned money they sent. Zero says that none is theirs.

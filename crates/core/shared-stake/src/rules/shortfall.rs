@@ -1,36 +1,14 @@
 //! Money that this node's member should have and doesn't.
 
 use hearth_types::Wei;
-use serde::{Deserialize, Serialize};
 
 use super::Rules;
 use crate::amount::{DUST, STAKE, without_dust};
+use crate::answers::{Shortfall, ShortfallAlert};
 use crate::cluster::Cluster;
 use crate::reading::{LogCoverage, Reading};
 use crate::stake::Stake;
 use crate::state::SharedStake;
-
-/// Amounts below dust are zero.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Shortfall {
-    /// What this member is due, but the Safe no longer covers.
-    pub missing: Wei,
-    /// Money of all members that has left the Safe, where this node can't tell whether it reached its owners.
-    pub unverified: Wei,
-}
-
-/// Stored, so that neither a restart nor a later reward ends an alert.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-pub(crate) struct ShortfallAlert {
-    reported: Shortfall,
-    acknowledged: Shortfall,
-}
-
-impl ShortfallAlert {
-    fn has_new_loss(&self) -> bool {
-        self.reported.missing.saturating_sub(self.acknowledged.missing) >= DUST
-    }
-}
 
 impl Rules<'_> {
     /// As of the finalized block.

@@ -36,6 +36,7 @@ impl Search {
             self.refund(dust);
             self.pay_out(dust);
         }
+        self.share_unclaimed_money();
         self.judge_reports();
 
         // The liar's own money is not lost either.
@@ -93,6 +94,16 @@ impl Search {
             });
             self.enforce_unless_empty(&Request::Payout { reserved: vec![index(self.liar)] }, dust);
         }
+    }
+
+    /// A payout leaves unassigned money in the Safe. If it is nobody's own, the members assign it by their shares.
+    fn share_unclaimed_money(&mut self) {
+        let unclaimed = self.world.node(self.honest[0]).rules().accounts().unknown_origin;
+        let assignment = MemberIndex::enumerate(self.world.chain.plan.divide(unclaimed)).collect();
+        self.enforce_unless_empty(
+            &Request::Refund { scope: Scope::Excess, assignment, reserved: vec![index(self.liar)] },
+            0,
+        );
     }
 
     fn enforce_unless_empty(&mut self, request: &Request, dust: u128) {

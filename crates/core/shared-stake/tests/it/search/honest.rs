@@ -121,7 +121,7 @@ impl Search {
             let member = position.as_usize();
             let refunded = review.recipients.iter().find(|it| it.position == *position);
             let needed = refunded.map_or_else(|| self.contribution(member, chain.settled()), |it| it.wei.get());
-            needed <= believed(member) + ROUNDING
+            needed <= believed(member)
         };
 
         let is_warned = review.warnings.iter().any(|it| matches!(it, Warning::MayShareOverpayment { .. }));
