@@ -20,7 +20,8 @@ impl Search {
         self.world.chain.rejecting.insert(self.wallet(self.liar));
         self.enforce(&Request::Cancel, 0);
 
-        if !self.world.chain.head().is_elsewhere && self.rng.random() {
+        // Without its history, a node can take a direct deposit for the Safe's first one. Only the refund is certain then.
+        if self.has_history && !self.world.chain.head().is_elsewhere && self.rng.random() {
             self.complete_stake();
         }
         if self.world.chain.head().is_complete() {
