@@ -34,18 +34,21 @@ impl DutyRunner {
     }
 
     pub(super) fn check_payload(
-        &self,
+        &mut self,
         paid: Result<Option<ExecutionAddress>, BeaconFailure>,
         context: &mut Context<'_>,
     ) {
         match paid {
-            Ok(Some(paid)) => self.compare_recipient(paid, context),
+            Ok(Some(paid)) => return self.compare_recipient(paid, context),
             Ok(None) => {}
             Err(failure) => {
                 let about = "fee recipient of a block";
                 context.out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
             }
         }
+
+        // Our beacon node may be behind. The retries end with this run, three slots after the block.
+        self.payload_check_at = Some(context.now.saturating_add(context.spec.slot_ms()));
     }
 
     fn compare_recipient(&self, paid: ExecutionAddress, context: &mut Context<'_>) {
