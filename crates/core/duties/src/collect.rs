@@ -5,7 +5,8 @@ use std::mem::discriminant;
 
 use hearth_crypto::{PartialOrigin, Signature, SlotJob, SlotOutcome, ValidatorPartials};
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, Epoch, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey,
+    ChainSpec, Duty, DutyKind, Epoch, OperatorIndex, ProposerPreferences, ShareIndex, SignatureBytes,
+    SigningRoot, ValidatorPubkey,
 };
 use thiserror::Error;
 
@@ -13,8 +14,8 @@ use crate::equivocation::{Equivocation, SignedData};
 use crate::message::DutyMember;
 use crate::{Cluster, DutyEvent, DutyMessage, Partial, PeerSignature, SignerSamples, sign};
 
-/// Most times that one share may replace its proposer preferences. It does so after a reorg or a change of
-/// settings.
+/// Most times that one share may sign new proposer preferences. It does so after a reorg or a change of
+/// settings, and to follow another gas limit.
 const MAX_REPLACEMENTS: u8 = 16;
 
 /// Why a partial signature was not stored.
@@ -85,8 +86,8 @@ struct Combining {
     shares: BTreeSet<ShareIndex>,
 }
 
-/// Partial signatures of one duty: at most one for each share and member. For proposer preferences it is the
-/// latest, otherwise the first.
+/// Partial signatures of one duty: the first for each share and member. For proposer preferences it is the
+/// latest, and the earlier ones that differ from it only in the gas limit.
 #[derive(Debug)]
 pub(crate) struct Collection {
     duty: Duty,
@@ -132,7 +133,7 @@ pub(crate) struct SignatureCount {
     pub(crate) own: bool,
     /// Partial signatures of the message with the most signers.
     pub(crate) of_one_message: usize,
-    /// All partial signatures.
+    /// Shares that signed any message.
     pub(crate) of_any: usize,
 }
 
@@ -203,15 +204,12 @@ impl Collection {
         }
         let root = sign::root(spec, self.duty, &message).map_err(PartialNotStored::OffDuty)?;
         let member = message.member(validator);
-        if self.has_variants() && self.stored(&member, share).is_some_and(|earlier| earlier.root != root) {
-            let replaced = self.replaced.entry(share).or_default();
-            if *replaced >= MAX_REPLACEMENTS {
-                return Err(PartialNotStored::Repeated);
-            }
-            *replaced += 1;
-            self.partials.entry(member).or_default().retain(|stored| stored.share != share);
-        }
-        if let Some(earlier) = self.stored(&member, share) {
+        let earlier = if self.has_variants() {
+            self.all_stored(&member, share).find(|stored| stored.root == root)
+        } else {
+            self.stored(&member, share)
+        };
+        if let Some(earlier) = earlier {
             return Err(if earlier.root != root {
                 self.conflict(validator, earlier, &message, root, signature)
             } else if earlier.signature != signature {
@@ -220,9 +218,34 @@ impl Collection {
                 PartialNotStored::Repeated
             });
         }
+
+        if self.has(&member, share) {
+            self.drop_replaced(member, share, &message)?;
+        }
         self.messages.entry(root).or_insert(message);
         self.partials.entry(member).or_default().push(Stored { share, root, signature, check });
         self.update_ready(cluster, member);
+        Ok(())
+    }
+
+    /// Drops the preferences that a share replaces with new ones. Its other gas limits stay, because operators that
+    /// follow each other could otherwise swap their limits and never meet.
+    fn drop_replaced(
+        &mut self,
+        member: DutyMember,
+        share: ShareIndex,
+        new: &DutyMessage,
+    ) -> Result<(), PartialNotStored> {
+        let replaced = self.replaced.entry(share).or_default();
+        if *replaced >= MAX_REPLACEMENTS {
+            return Err(PartialNotStored::Repeated);
+        }
+        *replaced += 1;
+
+        self.partials.entry(member).or_default().retain(|stored| {
+            stored.share != share
+                || self.messages.get(&stored.root).is_some_and(|old| old.is_gas_variant_of(new))
+        });
         Ok(())
     }
 
@@ -233,9 +256,14 @@ impl Collection {
 
     /// Whether a member needs no further group signature of this message.
     fn is_complete(&self, member: &DutyMember, root: Option<SigningRoot>) -> bool {
-        self.complete
-            .get(member)
-            .is_some_and(|done| !self.has_variants() || root.is_none_or(|root| root == *done))
+        let Some(done) = self.complete.get(member) else { return false };
+        if !self.has_variants() {
+            return true;
+        }
+
+        // The network takes only the first gas limit.
+        let Some(message) = root.and_then(|root| self.messages.get(&root)) else { return true };
+        self.messages.get(done).is_some_and(|done| done.is_gas_variant_of(message))
     }
 
     /// Error for a share that signed two different messages for one duty.
@@ -298,11 +326,9 @@ impl Collection {
         let mut with_invalid = BTreeSet::new();
         for (position, share) in &outcome.invalid {
             let of = members.get(*position).and_then(|member| self.partials.get_mut(member));
-            let Some(stored) = of.and_then(|of| of.iter_mut().find(|stored| stored.share == *share)) else {
-                continue;
-            };
+            let Some(of) = of.filter(|of| of.iter().any(|stored| stored.share == *share)) else { continue };
             // The share may have replaced it meanwhile.
-            if stored.root == root {
+            if let Some(stored) = of.iter_mut().find(|stored| stored.share == *share && stored.root == root) {
                 stored.check = Check::Invalid;
             }
             with_invalid.insert(*position);
@@ -356,10 +382,32 @@ impl Collection {
         candidates.into_keys().collect()
     }
 
-    /// Verifies the partial signatures of a share.
-    pub(crate) fn has_valid(&self, cluster: &Cluster, share: ShareIndex) -> bool {
+    /// The unverified preferences that each other share has sent, oldest first.
+    pub(crate) fn preferences_of_others(
+        &self,
+        own: ShareIndex,
+    ) -> BTreeMap<ShareIndex, Vec<ProposerPreferences>> {
+        let mut sent = BTreeMap::<_, Vec<_>>::new();
+        for stored in self.partials.values().flat_map(usable).filter(|stored| stored.share != own) {
+            if let Some(DutyMessage::Preferences(preferences)) = self.messages.get(&stored.root) {
+                sent.entry(stored.share).or_default().push(*preferences);
+            }
+        }
+        sent
+    }
+
+    /// Whether a share has a valid partial signature of these preferences.
+    pub(crate) fn has_signed(
+        &self,
+        cluster: &Cluster,
+        share: ShareIndex,
+        preferences: ProposerPreferences,
+    ) -> bool {
+        let message = DutyMessage::Preferences(preferences);
         self.partials.keys().any(|member| {
-            self.stored(member, share).is_some_and(|stored| self.is_valid(cluster, member, stored))
+            self.all_stored(member, share).any(|stored| {
+                self.messages.get(&stored.root) == Some(&message) && self.is_valid(cluster, member, stored)
+            })
         })
     }
 
@@ -392,7 +440,7 @@ impl Collection {
     pub(crate) fn repeats(&self, share: ShareIndex, partials: &[Partial]) -> bool {
         partials.iter().any(|partial| {
             let member = partial.message.member(partial.validator);
-            self.stored(&member, share).is_some_and(|stored| stored.signature == partial.signature)
+            self.all_stored(&member, share).any(|stored| stored.signature == partial.signature)
         })
     }
 
@@ -402,7 +450,11 @@ impl Collection {
     }
 
     fn stored(&self, member: &DutyMember, share: ShareIndex) -> Option<&Stored> {
-        self.partials.get(member)?.iter().find(|stored| stored.share == share)
+        self.all_stored(member, share).last()
+    }
+
+    fn all_stored(&self, member: &DutyMember, share: ShareIndex) -> impl Iterator<Item = &Stored> + use<'_> {
+        self.partials.get(member).into_iter().flatten().filter(move |stored| stored.share == share)
     }
 
     /// Shares that signed for this member, as far as it is known.
@@ -421,7 +473,7 @@ impl Collection {
             SignatureCount {
                 own: usable(shares).any(|stored| stored.share == own),
                 of_one_message: most_signed(shares).map_or(0, |(_, count)| count),
-                of_any: usable(shares).count(),
+                of_any: self.shares_of(member).len(),
             }
         };
         let own_root = |member| self.stored(member, own).map(|stored| stored.root);

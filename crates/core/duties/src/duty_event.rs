@@ -131,6 +131,9 @@ pub enum DutyEvent {
         /// Whether the settings probably differ, rather than the views of the chain.
         #[serde(skip)]
         is_conflict: bool,
+        /// Whether enough operators have signed the same preferences anyway.
+        #[serde(skip)]
+        has_quorum: bool,
     },
     /// A block is due within a few slots, and no beacon node has accepted proposer preferences for it.
     PreferencesMissing {

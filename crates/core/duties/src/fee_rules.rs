@@ -1,6 +1,9 @@
 //! Rules about proposer preferences and block fees that Obol clusters and SSV committees share.
 
-use hearth_types::{ChainSpec, Epoch, ExecutionAddress, ForkName, Proposal, Slot};
+mod gas_limit;
+
+pub use gas_limit::{GasLimitFollower, GasLimits};
+use hearth_types::{ChainSpec, Epoch, ExecutionAddress, ForkName, Proposal, ProposerPreferences, Slot};
 
 use crate::selection_gaps::receives_proofs;
 
@@ -13,6 +16,16 @@ pub fn are_preferences_overdue(spec: &ChainSpec, online_since: Epoch, now: Slot,
     let lead = spec.slots_per_epoch().div_ceil(8);
     let is_near = now < proposal && proposal <= now.saturating_add(lead);
     is_near && receives_proofs(online_since, spec.epoch_of(proposal))
+}
+
+/// The same preferences with another gas limit.
+pub const fn with_gas_limit(preferences: ProposerPreferences, limit: u64) -> ProposerPreferences {
+    ProposerPreferences { target_gas_limit: limit, ..preferences }
+}
+
+/// Whether two preferences are the same apart from their gas limits.
+pub fn are_gas_variants(one: ProposerPreferences, other: ProposerPreferences) -> bool {
+    with_gas_limit(one, other.target_gas_limit) == other
 }
 
 /// The address that a block pays, if the block shows it.

@@ -23,6 +23,7 @@ mod heads;
 mod inbox;
 mod message;
 mod pace;
+mod preference_conflicts;
 mod protocol;
 mod schedule;
 mod selection_gaps;
@@ -46,13 +47,17 @@ pub use drill::{DRILL_MS, Drill, DrillEnd};
 pub use duty_event::{DutyEvent, ExitStage, Failure, Stage};
 pub use equivocation::{Equivocation, SignedData};
 pub use failure_code::FailureCode;
-pub use fee_rules::{are_preferences_overdue, visible_fee_recipient};
+pub use fee_rules::{
+    GasLimitFollower, GasLimits, are_gas_variants, are_preferences_overdue, visible_fee_recipient,
+    with_gas_limit,
+};
 pub use heads::STALLED_SLOTS;
 pub use hearth_qbft::{Arming, Round, Timer};
 pub use message::{
     ConsensusDraft, ConsensusMessage, DecisionProof, Digest, DutyMessage, Partial, PartialSet, PeerSignature,
     Proof, Value,
 };
+pub use preference_conflicts::ConflictWatch;
 pub use protocol::{AgreedAttestation, AgreedValue, DutyProtocol, MalformedValue};
 pub use schedule::Schedule;
 pub use sign::{Signable, signable};

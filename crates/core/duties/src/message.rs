@@ -186,6 +186,11 @@ impl DutyMember {
 }
 
 impl DutyMessage {
+    /// Whether both are proposer preferences, and the same apart from their gas limits.
+    pub(crate) fn is_gas_variant_of(&self, other: &Self) -> bool {
+        matches!((self, other), (Self::Preferences(one), Self::Preferences(other)) if crate::are_gas_variants(*one, *other))
+    }
+
     /// The member that a message of this validator belongs to.
     pub(crate) fn member(&self, validator: ValidatorPubkey) -> DutyMember {
         let subcommittee = match self {

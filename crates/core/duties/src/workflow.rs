@@ -9,6 +9,7 @@ mod ask;
 mod exits;
 mod freshness;
 mod gather;
+mod other_preferences;
 mod payload_vote;
 mod preferences;
 mod proposal_check;
@@ -274,6 +275,8 @@ pub struct Workflow<D> {
     has_other_programs: bool,
     /// Epoch in which this operator started.
     since: Option<Epoch>,
+    /// Epoch of the latest start, or in which the computer last woke up.
+    awake_since: Epoch,
     /// Whether aggregators were ever selected. Other operators' validator clients need not take part in that.
     selects: bool,
     selection_gaps: SelectionGaps,
@@ -332,6 +335,7 @@ impl<D: DutyProtocol> Workflow<D> {
             builders_have_support: true,
             has_other_programs: false,
             since: None,
+            awake_since: Epoch::default(),
             selects: false,
             selection_gaps: SelectionGaps::default(),
             silent_from: None,
@@ -526,6 +530,9 @@ impl<D: DutyProtocol> Workflow<D> {
     fn start_slot(&mut self, now: UnixMillis, out: &mut Vec<Output>) {
         // After a stall the clock counts, not the late alarm.
         let slot = self.spec.slot_at(now).unwrap_or_default();
+        if slot > self.now.next() {
+            self.awake_since = self.spec.epoch_of(slot);
+        }
         self.now = slot;
         self.since.get_or_insert(self.spec.epoch_of(slot));
         let next = slot.next();
@@ -617,7 +624,10 @@ impl<D: DutyProtocol> Workflow<D> {
             BeaconResponse::PayloadStatus { slot, status } => {
                 self.propose_payload_votes(now, slot, status, out)
             }
-            BeaconResponse::ProposalBasis { slot, basis } => self.sign_preferences(slot, basis, out),
+            BeaconResponse::ProposalBasis { slot, basis } => {
+                self.sign_preferences(slot, basis, out);
+                self.report_conflicts(slot, out);
+            }
             BeaconResponse::AttestationData { slot, data } => self.propose_votes(now, slot, data, out),
             BeaconResponse::HeadRoot { slot, root } => self.vote_for_head(now, slot, root, out),
             BeaconResponse::Block { slot, proposal } => self.propose_block(now, slot, proposal, out),

@@ -6,7 +6,6 @@ mod builders;
 mod fee_recipient;
 mod fetch;
 mod finish;
-mod gas_limit;
 mod other_preferences;
 mod preferences;
 mod value_check;

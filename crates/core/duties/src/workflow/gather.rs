@@ -65,8 +65,13 @@ impl<D: DutyProtocol> Workflow<D> {
         let after_ms = now.millis_since(active.due);
         // On the wire a set has one entry for each validator, so each subcommittee needs its own set.
         let sets: Vec<_> = partials.into_values().map(|partials| PartialSet { duty, partials }).collect();
-        if duty.kind == DutyKind::ProposerPreferences && !sets.is_empty() {
-            active.sent.clear(); // These replace earlier ones.
+        if duty.kind == DutyKind::ProposerPreferences
+            && let Some(new) = sets.first().and_then(|set| set.partials.first())
+        {
+            // These replace earlier ones, except for other gas limits.
+            active
+                .sent
+                .retain(|set| set.partials.iter().all(|old| old.message.is_gas_variant_of(&new.message)));
         }
         if is_signed_ahead(duty.kind) {
             active.sent.extend(sets.iter().cloned());

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use hearth_types::{
     Builder, BuilderAuth, BuilderPreferences, Duty, DutyKind, ExecutionAddress, Gwei, ProposerPreferences,
-    SignatureBytes, SignedBuilderRequestAuth, SignedObject, Slot, UnixMillis, ValidatorPubkey,
+    Root, SignatureBytes, SignedBuilderRequestAuth, SignedObject, Slot, UnixMillis, ValidatorPubkey,
     faulty_tolerated,
 };
 
@@ -15,8 +15,9 @@ use super::active_duty::ActiveDuty;
 use super::{Output, Workflow};
 use crate::collect::GroupSignature;
 use crate::{
-    Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, DutyProtocol, ProposalBasis,
-    SignedDuty, are_preferences_overdue,
+    Announcement, BeaconFailure, BeaconRequest, ConflictWatch, DutyEvent, DutyMessage, DutyProtocol,
+    GasLimitFollower, GasLimits, ProposalBasis, SignedDuty, are_gas_variants, are_preferences_overdue,
+    with_gas_limit,
 };
 
 /// Gas limit that Charon signs unless its operators have set another.
@@ -68,8 +69,12 @@ impl ProposalTerms {
 /// Signed messages of one proposal.
 #[derive(Debug, Default)]
 pub(super) struct Preferred {
-    /// The latest preferences of this operator.
-    own: Option<ProposerPreferences>,
+    /// As our beacon node last reported it.
+    dependent_root: Option<Root>,
+    /// The latest preferences of this operator, after the earlier ones that differ only in the gas limit.
+    pub(super) signed: Vec<ProposerPreferences>,
+    follower: GasLimitFollower,
+    pub(super) conflicts: ConflictWatch,
     /// The latest preferences with a group signature.
     published: Option<SignedObject<ProposerPreferences>>,
     /// Requests to builders with their group signatures.
@@ -79,18 +84,17 @@ pub(super) struct Preferred {
 impl Preferred {
     /// The fee recipient that builders and beacon nodes probably follow.
     pub(super) fn fee_recipient(&self) -> Option<ExecutionAddress> {
-        self.published().or(self.own).map(|preferences| preferences.fee_recipient)
+        self.published().map(|preferences| preferences.fee_recipient).or_else(|| self.own_fee_recipient())
     }
 
     pub(super) fn own_fee_recipient(&self) -> Option<ExecutionAddress> {
-        self.own.map(|preferences| preferences.fee_recipient)
+        self.signed.last().map(|preferences| preferences.fee_recipient)
     }
 
     /// The published preferences, unless the dependent root has changed since.
-    fn current(&self) -> Option<&SignedObject<ProposerPreferences>> {
+    pub(super) fn current(&self) -> Option<&SignedObject<ProposerPreferences>> {
         let published = self.published.as_ref();
-        published
-            .filter(|signed| self.own.is_none_or(|own| own.dependent_root == signed.message.dependent_root))
+        published.filter(|signed| self.dependent_root.is_none_or(|root| root == signed.message.dependent_root))
     }
 
     fn published(&self) -> Option<ProposerPreferences> {
@@ -123,7 +127,6 @@ impl<D: DutyProtocol> Workflow<D> {
     /// Asks in each slot what the preferences depend on, because a late block changes it without a reorg. Also
     /// retries a failed submission, and reports preferences that are overdue.
     pub(super) fn review_preferences(&self, out: &mut Vec<Output>) {
-        let online_since = self.since.unwrap_or_else(|| self.epoch());
         for (&duty, ActiveDuty { progress, members, .. }) in &self.active_duties {
             if duty.kind != DutyKind::ProposerPreferences || duty.slot <= self.now {
                 continue;
@@ -143,7 +146,7 @@ impl<D: DutyProtocol> Workflow<D> {
                 let finished = SignedDuty::Preferences(signed.clone());
                 self.ask_within_slot(self.now, BeaconRequest::Submit { duty, finished }, out);
             }
-            if are_preferences_overdue(&self.spec, online_since, self.now, duty.slot) {
+            if are_preferences_overdue(&self.spec, self.awake_since, self.now, duty.slot) {
                 out.push(Output::Report(DutyEvent::PreferencesMissing { duty }));
             }
         }
@@ -164,63 +167,86 @@ impl<D: DutyProtocol> Workflow<D> {
             Ok(basis) => basis,
             Err(failure) => return self.record_fetch_error(duty, "dependent root", failure, out),
         };
+        self.set_dependent_root(slot, dependent_root, out);
+
+        // A reply of the signer does not say which request it answers.
+        if !self.asked(duty).is_empty() {
+            return;
+        }
+
         let Some(keys) = self.cluster.validators.get(&member.validator) else { return };
         let Some(fee_recipient) = keys.fee_recipient else { return };
-        let registered = keys.gas_limit.unwrap_or(USUAL_GAS_LIMIT);
-        let wanted = ProposerPreferences {
+        let default = ProposerPreferences {
             dependent_root,
             proposal_slot: slot,
             validator_index: index,
             fee_recipient,
-            target_gas_limit: self
-                .terms
-                .gas_limit
-                .unwrap_or_else(|| self.default_gas_limit(duty, scheduled_gas_limit, registered)),
+            target_gas_limit: self.default_gas_limit(slot, scheduled_gas_limit.or(keys.gas_limit)),
         };
-        let preferred = self.settled.preferred.entry(slot).or_default();
+        let Some(limit) = self.terms.gas_limit.or_else(|| self.follow_gas_limit(duty, default)) else { return };
+        let wanted = with_gas_limit(default, limit);
+
         // The network takes the first preferences for each dependent root.
-        let is_taken = preferred
-            .published()
-            .is_some_and(|first| first.dependent_root == dependent_root && first != wanted);
-        let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        // A reply of the signer does not say which request it answers.
-        let signer_is_busy = !active.asked.is_empty();
-        if preferred.own == Some(wanted) || (is_taken && preferred.own.is_some()) || signer_is_busy {
+        let preferred = self.settled.preferred.entry(slot).or_default();
+        let is_taken = preferred.current().is_some_and(|first| first.message != wanted);
+        if preferred.signed.contains(&wanted) || (is_taken && !preferred.signed.is_empty()) {
             return;
         }
-        preferred.own = Some(wanted);
+
+        let Some(active) = self.active_duties.get_mut(&duty) else { return };
+        preferred.signed.retain(|earlier| are_gas_variants(*earlier, wanted));
+        preferred.signed.push(wanted);
         active.progress.decided = true;
         self.ask_signer(duty, vec![(member.validator, DutyMessage::Preferences(wanted))], None, out);
     }
 
-    /// Gas limit without a setting: that of Charon if an operator runs it, or of the schedule, or the registered one.
-    ///
-    /// Operators may know different things, for example if only some beacon nodes have the latest schedule. So they
-    /// follow the highest limit that more operators prefer than can be dishonest. Charon's comes first, because Charon
-    /// follows no one.
-    fn default_gas_limit(&self, duty: Duty, scheduled: Option<u64>, registered: u64) -> u64 {
-        let own = if self.has_other_programs { CHARON_GAS_LIMIT } else { scheduled.unwrap_or(registered) };
-        let Some(active) = self.active_duties.get(&duty) else { return own };
-
-        let mut supporters = BTreeMap::from([(own, 1)]);
-        for signed in active.collection.of_others(self.cluster.me.share()) {
-            if let DutyMessage::Preferences(other) = signed.message {
-                *supporters.entry(other.target_gas_limit).or_default() += 1;
-            }
+    fn set_dependent_root(&mut self, slot: Slot, root: Root, out: &mut Vec<Output>) {
+        let previous = self.settled.preferred.entry(slot).or_default().dependent_root.replace(root);
+        // The published preferences may be the ones for the new root.
+        if previous.is_some_and(|previous| previous != root) {
+            self.repeat_late_preferences(slot, out);
         }
-        supporters.retain(|_, count| *count > faulty_tolerated(self.cluster.operators));
-
-        if supporters.contains_key(&CHARON_GAS_LIMIT) {
-            return CHARON_GAS_LIMIT;
-        }
-        supporters.into_keys().next_back().unwrap_or(own)
     }
 
-    /// Sends what was published for a proposal again. A beacon node that was restarted has lost it.
+    /// The gas limit to start from without a setting. `local` is that of the schedule, or else the registered one.
+    fn default_gas_limit(&self, slot: Slot, local: Option<u64>) -> u64 {
+        // After a change of the dependent root, there may be no time to start over.
+        if let Some(agreed) = self.settled.preferred.get(&slot).and_then(Preferred::published) {
+            return agreed.target_gas_limit;
+        }
+        if self.has_other_programs { CHARON_GAS_LIMIT } else { local.unwrap_or(USUAL_GAS_LIMIT) }
+    }
+
+    /// The gas limit to sign now, for an operator without a setting.
+    fn follow_gas_limit(&mut self, duty: Duty, default: ProposerPreferences) -> Option<u64> {
+        let preferred = self.settled.preferred.get(&duty.slot)?;
+        if let Some(published) = preferred.current() {
+            return Some(published.message.target_gas_limit);
+        }
+
+        let signed = preferred.signed.iter().filter(|signed| are_gas_variants(**signed, default));
+        let limits = GasLimits {
+            default: default.target_gas_limit,
+            signed: signed.map(|signed| signed.target_gas_limit).collect(),
+            signers: self.gas_limit_signers(duty, default),
+            faulty: faulty_tolerated(self.cluster.operators),
+            threshold: self.cluster.threshold.count(),
+        };
+        let is_last_review = duty.slot <= self.now.next();
+        self.settled.preferred.get_mut(&duty.slot)?.follower.review(&limits, is_last_review)
+    }
+
+    /// Sends the preferences for the current dependent root again. A beacon node that was restarted has lost them.
     pub(super) fn repeat_preferences(&self, slot: Slot, out: &mut Vec<Output>) {
-        let published = self.settled.preferred.get(&slot).and_then(|preferred| preferred.published.clone());
-        if let Some(signed) = published {
+        if let Some(signed) = self.settled.preferred.get(&slot).and_then(Preferred::current).cloned() {
             self.ask_within_slot(self.now, BeaconRequest::Announce(Announcement::Preferences(signed)), out);
+        }
+    }
+
+    /// Repeats preferences that came too late for the repeats that begin with the last slot before their block.
+    pub(super) fn repeat_late_preferences(&self, slot: Slot, out: &mut Vec<Output>) {
+        if slot == self.now.next() {
+            self.repeat_preferences(slot, out);
         }
     }
 
@@ -276,46 +302,5 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             _ => Vec::new(),
         }
-    }
-
-    /// Reports the operators that signed another fee recipient or gas limit. Returns the same for a failure.
-    pub(super) fn report_other_preferences(&mut self, duty: Duty, out: &mut Vec<Output>) -> Vec<String> {
-        let preferred =
-            self.settled.preferred.get(&duty.slot).filter(|_| duty.kind == DutyKind::ProposerPreferences);
-        let active = self.active_duties.get_mut(&duty).filter(|active| !active.progress.closed);
-        let Some((own, active)) = preferred.and_then(|preferred| preferred.own).zip(active) else {
-            return Vec::new();
-        };
-        if preferred
-            .and_then(Preferred::published)
-            .is_some_and(|last| last.dependent_root != own.dependent_root)
-        {
-            active.progress.complete = 0;
-            active.progress.accepted = 0;
-        }
-        let mut reasons = Vec::new();
-        for signed in active.collection.of_others(self.cluster.me.share()) {
-            let DutyMessage::Preferences(other) = signed.message else { continue };
-            let (what, theirs, ours) = if other.fee_recipient != own.fee_recipient {
-                ("fee recipient", other.fee_recipient.to_string(), own.fee_recipient.to_string())
-            } else if other.target_gas_limit != own.target_gas_limit {
-                ("gas limit", other.target_gas_limit.to_string(), own.target_gas_limit.to_string())
-            } else {
-                continue;
-            };
-            if !active.collection.has_valid(&self.cluster, signed.share) {
-                continue;
-            }
-
-            let reason = format!("operator {} signed the {what} {theirs}, this one {ours}", signed.share.get());
-            reasons.push(reason.clone());
-            out.push(Output::Report(DutyEvent::OtherPreferences {
-                duty,
-                operator: signed.share.operator(),
-                reason,
-                is_conflict: true,
-            }));
-        }
-        reasons
     }
 }

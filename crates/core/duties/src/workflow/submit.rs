@@ -100,10 +100,6 @@ impl<D: DutyProtocol> Workflow<D> {
                 out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
                 match duty.kind {
                     DutyKind::Proposer => self.publish_payload(duty.slot, out),
-                    // They came too late for the repeats that begin with this slot.
-                    DutyKind::ProposerPreferences if duty.slot == self.now.next() => {
-                        self.repeat_preferences(duty.slot, out)
-                    }
                     DutyKind::Attester => self.sign_head(now, duty.slot, out),
                     _ => {}
                 }
@@ -112,6 +108,10 @@ impl<D: DutyProtocol> Workflow<D> {
                 progress.submit_error = Some(failure.to_string());
                 out.push(Output::Report(DutyEvent::ChainTrouble { about: "submission", failure }));
             }
+        }
+
+        if duty.kind == DutyKind::ProposerPreferences {
+            self.repeat_late_preferences(duty.slot, out);
         }
     }
 

@@ -93,6 +93,26 @@ fn preferences_of(from: u8, preferences: ProposerPreferences) -> Input {
     }
 }
 
+fn forged_preferences_of(from: u8, claimed: ProposerPreferences) -> Input {
+    let Input::Partials { from, mut set } = preferences_of(from, preferences(0, 0)) else { unreachable!() };
+    set.partials[0].message = DutyMessage::Preferences(claimed);
+    Input::Partials { from, set }
+}
+
+/// Starts a slot, and answers its request for the dependent root.
+fn review(operator: &mut Operator, number: u64, scheduled_gas_limit: u64) -> Vec<Output> {
+    let _asked = operator.start_slot(number);
+    settle(operator, Input::Chain(basis(4, Some(scheduled_gas_limit))))
+}
+
+fn is_repeated(outputs: &[Output]) -> bool {
+    queries(outputs).iter().any(|query| matches!(query, BeaconRequest::Announce(Announcement::Preferences(_))))
+}
+
+fn conflicts(outputs: &[Output]) -> usize {
+    outputs.iter().filter(|output| matches!(output, Output::Report(DutyEvent::OtherPreferences { .. }))).count()
+}
+
 /// Performs an input with all signatures and combinations that follow.
 fn settle(operator: &mut Operator, input: Input) -> Vec<Output> {
     let mut outputs = operator.step(input);
@@ -167,8 +187,8 @@ fn default_gas_limit_follows_two_operators_but_not_one() {
 }
 
 #[test]
-fn evenly_split_cluster_settles_on_charons_gas_limit_or_else_the_higher_one() {
-    for (ours, theirs, expected) in [(60, 150, 150), (150, 60, 150), (300, 200, 200)] {
+fn evenly_split_cluster_starts_with_the_higher_gas_limit() {
+    for (ours, theirs, expected) in [(60, 150, 150), (150, 60, 150), (300, 200, 300)] {
         let (mut operator, _) = before_proposal(ProposalTerms::default());
         for (from, millions) in [(2, ours), (3, theirs), (4, theirs)] {
             let _stored = operator.step(preferences_of(from, preferences(4, millions * 1_000_000)));
@@ -182,16 +202,90 @@ fn evenly_split_cluster_settles_on_charons_gas_limit_or_else_the_higher_one() {
 }
 
 #[test]
-fn unpublished_preferences_are_reported_before_the_block_but_not_after_a_start() {
+fn operator_steps_down_to_peers_that_do_not_follow_and_reports_no_conflict() {
+    let (mut operator, _) = before_proposal_in(&[4], ProposalTerms::default());
+    let _signed = review(&mut operator, 4, 300);
+    for (from, limit) in [(2, 300), (3, 200), (4, 200)] {
+        let _stored = operator.step(preferences_of(from, preferences(4, limit)));
+    }
+
+    for (number, expected) in [(5, vec![]), (6, vec![preferences(4, 200)]), (7, vec![]), (8, vec![])] {
+        let outputs = review(&mut operator, number, 300);
+        assert_eq!((published(&outputs), conflicts(&outputs)), (expected, 0), "slot {number}");
+    }
+    assert_eq!(conflicts(&operator.fire(Alarm::Verdict(of(DutyKind::ProposerPreferences)))), 0);
+}
+
+#[test]
+fn gas_limit_of_a_peer_still_counts_after_it_signs_another_and_only_one_is_published() {
+    let (mut operator, _) = before_proposal_in(&[4], ProposalTerms::default());
+    let _signed = review(&mut operator, 4, 200);
+    // Operator 4 has shown its signature of 200 only to operator 2, which followed it.
+    for (from, limit) in [(2, 36), (3, 36), (2, 200)] {
+        let _stored = operator.step(preferences_of(from, preferences(4, limit)));
+    }
+
+    let mut outputs = review(&mut operator, SLOT - 1, 200);
+    for from in [3, 4] {
+        outputs.extend(settle(&mut operator, preferences_of(from, preferences(4, 200))));
+    }
+    assert_eq!((published(&outputs), misbehaved(&outputs)), (vec![preferences(4, 36)], vec![]));
+}
+
+#[test]
+fn gas_limit_gets_no_support_from_a_forgery_or_another_recipient_or_root() {
+    let high = preferences(4, 900);
+    for second in [
+        forged_preferences_of(3, high),
+        preferences_of(3, ProposerPreferences { fee_recipient: ExecutionAddress::new([6; 20]), ..high }),
+        preferences_of(3, preferences(5, 900)),
+    ] {
+        let (mut operator, _) = before_proposal(ProposalTerms::default());
+        for input in [Input::Chain(basis(4, Some(200))), preferences_of(2, high), second] {
+            let _stored = settle(&mut operator, input);
+        }
+        assert_eq!(support::requests(&operator.receive(basis(4, Some(200)))), []);
+    }
+}
+
+#[test]
+fn lasting_conflict_is_reported_once_and_before_the_block() {
+    let (mut operator, _) = before_proposal_in(&[4], ProposalTerms::default());
+    let _stored = operator.step(preferences_of(2, preferences(4, 60)));
+
+    let reported = [4, 5, 6, 7, 8].map(|number| conflicts(&review(&mut operator, number, 200)));
+    assert_eq!(reported, [0, 0, 0, 1, 0]);
+    assert_eq!(conflicts(&operator.fire(Alarm::Verdict(of(DutyKind::ProposerPreferences)))), 0);
+}
+
+#[test]
+fn only_preferences_for_the_current_root_are_repeated_even_after_a_failed_submission() {
+    let (mut operator, _) = before_proposal_in(&[SLOT - 2], ProposalTerms::default());
+    for from in 2..=4 {
+        let _published = settle(&mut operator, preferences_of(from, preferences(4, REGISTERED_GAS)));
+    }
+    let _signed = settle(&mut operator, Input::Chain(basis(5, None)));
+    assert!(!is_repeated(&operator.start_slot(SLOT - 1)));
+    assert!(is_repeated(&settle(&mut operator, Input::Chain(basis(4, None)))));
+
+    let duty = of(DutyKind::ProposerPreferences);
+    let outcome = Err(BeaconFailure::Unreachable("restarting".into()));
+    assert!(is_repeated(&operator.receive(BeaconResponse::Submitted { duty, validators: 1, outcome })));
+}
+
+#[test]
+fn unpublished_preferences_are_reported_before_the_block_but_not_after_a_start_or_a_sleep() {
     let duty = of(DutyKind::ProposerPreferences);
     let wanted = preferences(4, REGISTERED_GAS);
-    for (name, started, submission, is_missing) in [
-        ("no quorum", 0, None, true),
-        ("just started", 4, None, false),
-        ("accepted", 0, Some(Ok(())), false),
-        ("rejected", 0, Some(Err(BeaconFailure::Refused("no".into()))), true),
+    let always = Vec::from_iter(0..SLOT - 1);
+    for (name, slots, submission, is_missing) in [
+        ("no quorum", &always[..], None, true),
+        ("just started", &always[4..], None, false),
+        ("slept", &[0, SLOT - 2], None, false),
+        ("accepted", &always, Some(Ok(())), false),
+        ("rejected", &always, Some(Err(BeaconFailure::Refused("no".into()))), true),
     ] {
-        let (mut operator, _) = before_proposal_in(&[started, SLOT - 2], ProposalTerms::default());
+        let (mut operator, _) = before_proposal_in(slots, ProposalTerms::default());
         let _signed = settle(&mut operator, Input::Chain(basis(4, None)));
         if let Some(outcome) = submission.clone() {
             for from in [2, 3] {
@@ -211,9 +305,7 @@ fn unpublished_preferences_are_reported_before_the_block_but_not_after_a_start()
 #[test]
 fn other_preferences_with_an_invalid_signature_are_no_conflict() {
     let (mut operator, _) = with_published_preferences();
-    let Input::Partials { from, mut set } = preferences_of(4, preferences(4, 1)) else { unreachable!() };
-    set.partials[0].message = DutyMessage::Preferences(preferences(4, 2));
-    let _stored = operator.step(Input::Partials { from, set });
+    let _stored = operator.step(forged_preferences_of(4, preferences(4, 2)));
 
     let outputs = operator.fire(Alarm::Verdict(of(DutyKind::ProposerPreferences)));
     assert!(matches!(outputs[..], [Output::Report(DutyEvent::Finished { .. })]), "{outputs:?}");

@@ -69,8 +69,9 @@ impl AlertTracker {
     /// Records an event if it is about proposer preferences or the fees of a block.
     pub(super) fn watch_fees(&mut self, now_ms: u64, cluster: ClusterId, report: &DutyEvent) {
         let (duty, event) = match report {
-            DutyEvent::OtherPreferences { duty, operator, reason, is_conflict: true } => {
-                (duty, FeeEvent::Conflict { seat: operator.share().get(), detail: reason.clone() })
+            DutyEvent::OtherPreferences { duty, operator, reason, is_conflict: true, has_quorum } => {
+                let seat = operator.share().get();
+                (duty, FeeEvent::Conflict { seat, detail: reason.clone(), has_quorum: *has_quorum })
             }
             DutyEvent::PreferencesMissing { duty } => (duty, FeeEvent::PreferencesMissing),
             DutyEvent::Finished { duty, failure, .. } if duty.kind == DutyKind::ProposerPreferences => {

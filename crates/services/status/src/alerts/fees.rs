@@ -15,12 +15,14 @@ use super::track::Track;
 /// Something that a cluster or committee found out about one of its proposals.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum FeeEvent {
-    /// An operator verifiably signed other preferences. [`Self::PreferencesFinished`] follows.
+    /// An operator verifiably signed other preferences. Its block may be up to two epochs away.
     Conflict {
         /// Number of the operator.
         seat: u8,
         /// What differs.
         detail: String,
+        /// Whether enough operators have signed the same preferences anyway.
+        has_quorum: bool,
     },
     /// The block is near, and has no preferences.
     PreferencesMissing,
@@ -41,8 +43,6 @@ pub enum FeeEvent {
 /// The latest evidence about one cluster.
 #[derive(Debug, Default)]
 pub(super) struct FeeWatch {
-    /// Differences by operator, until the result of their proposal's preferences arrives.
-    differences: BTreeMap<u8, String>,
     conflict: Evidence<Conflict>,
     missing: Evidence<Slot>,
     wrong_recipient: Evidence<Payment>,
@@ -62,6 +62,8 @@ enum Evidence<T> {
 
 #[derive(Clone, Debug, Default)]
 struct Conflict {
+    /// The latest proposal with a difference.
+    slot: Slot,
     differences: BTreeMap<u8, String>,
     is_published: bool,
 }
@@ -94,12 +96,22 @@ impl<T: Clone + Default> Evidence<T> {
 }
 
 impl FeeWatch {
-    fn finish_preferences(&mut self, seen_ms: u64, slot: Slot, is_published: bool) {
-        let differences = std::mem::take(&mut self.differences);
-        if !differences.is_empty() {
-            self.conflict = Evidence::Problem { seen_ms, facts: Conflict { differences, is_published } };
-        } else if is_published {
-            self.conflict = Evidence::Fine;
+    fn add_conflict(&mut self, seen_ms: u64, mut new: Conflict) {
+        let known = self.conflict.facts();
+        if known.slot >= new.slot {
+            new.slot = known.slot;
+            new.differences.extend(known.differences);
+            new.is_published &= known.is_published;
+        }
+        self.conflict = Evidence::Problem { seen_ms, facts: new };
+    }
+
+    fn finish_preferences(&mut self, slot: Slot, is_published: bool) {
+        match &mut self.conflict {
+            Evidence::Problem { facts, .. } if facts.slot == slot => facts.is_published = is_published,
+            Evidence::Problem { facts, .. } if facts.slot > slot => {}
+            _ if is_published => self.conflict = Evidence::Fine,
+            _ => {}
         }
 
         if is_published && slot >= self.missing.facts() {
@@ -113,13 +125,12 @@ impl AlertEngine {
     pub fn fee_event(&mut self, seen_ms: u64, cluster: ClusterId, slot: Slot, event: FeeEvent) {
         let watch = self.fees.entry(cluster).or_default();
         match event {
-            FeeEvent::Conflict { seat, detail } => {
-                watch.differences.insert(seat, detail);
+            FeeEvent::Conflict { seat, detail, has_quorum } => {
+                let differences = BTreeMap::from([(seat, detail)]);
+                watch.add_conflict(seen_ms, Conflict { slot, differences, is_published: has_quorum });
             }
             FeeEvent::PreferencesMissing => watch.missing = Evidence::Problem { seen_ms, facts: slot },
-            FeeEvent::PreferencesFinished { is_published } => {
-                watch.finish_preferences(seen_ms, slot, is_published)
-            }
+            FeeEvent::PreferencesFinished { is_published } => watch.finish_preferences(slot, is_published),
             FeeEvent::WrongRecipient { paid, expected } => {
                 let facts = Payment {
                     slot: slot.get(),

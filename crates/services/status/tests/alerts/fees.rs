@@ -14,7 +14,7 @@ fn conflict_warns_only_if_it_costs_the_preferences_and_ends_with_a_proposal_with
     {
         let mut owner = Owner::of(1);
         owner.view.clusters[0].for_customers = for_customers;
-        report(&mut owner, 1, 1, FeeEvent::Conflict { seat: 2, detail: "another gas limit".into() });
+        report(&mut owner, 1, 1, conflict(true));
         report(&mut owner, 1, 1, FeeEvent::PreferencesFinished { is_published });
 
         let [alert] = &owner.engine.current()[..] else { panic!("{:?}", owner.told) };
@@ -26,6 +26,21 @@ fn conflict_warns_only_if_it_costs_the_preferences_and_ends_with_a_proposal_with
         );
 
         report(&mut owner, 2, 2, PUBLISHED);
+        assert_eq!(owner.engine.current(), []);
+    }
+}
+
+#[test]
+fn conflict_is_shown_before_its_block_and_outlasts_an_earlier_block() {
+    for (has_quorum, severity) in [(true, Severity::Info), (false, Severity::Warning)] {
+        let mut owner = Owner::of(1);
+        report(&mut owner, 1, 40, conflict(has_quorum));
+        assert_eq!(owner.engine.current()[0].severity, severity);
+
+        report(&mut owner, 2, 2, PUBLISHED);
+        assert_eq!(owner.engine.current()[0].severity, severity);
+
+        report(&mut owner, 41, 41, PUBLISHED);
         assert_eq!(owner.engine.current(), []);
     }
 }
@@ -69,6 +84,10 @@ fn wrong_fee_recipient_is_shown_for_a_day_even_across_a_restart() {
         owner.pass(DAY + 1);
         assert_eq!(owner.engine.current(), []);
     }
+}
+
+fn conflict(has_quorum: bool) -> FeeEvent {
+    FeeEvent::Conflict { seat: 2, detail: "another gas limit".into(), has_quorum }
 }
 
 fn report(owner: &mut Owner, now: u64, proposal: u64, event: FeeEvent) {

@@ -42,11 +42,15 @@ impl CommitteeWork {
     ) {
         let runs =
             self.runs.iter().filter(|(id, _)| id.slot == duty.slot && id.role == RunnerRole::Preferences);
-        for report in runs.flat_map(|(_, run)| run.other_preferences(duty, spec, &self.committee)) {
-            if let (Some(failure), DutyEvent::OtherPreferences { reason, .. }) = (&mut failure, &report) {
-                failure.detail.extend(["; ", reason.as_str()]);
+        for (_, run) in runs {
+            for report in run.other_preferences(duty, spec, &self.committee) {
+                if let (Some(failure), DutyEvent::OtherPreferences { reason, .. }) = (&mut failure, &report) {
+                    failure.detail.extend(["; ", reason.as_str()]);
+                }
+                if !run.has_reported_conflict(&report) {
+                    out.push(Output::Report(report));
+                }
             }
-            out.push(Output::Report(report));
         }
     }
 

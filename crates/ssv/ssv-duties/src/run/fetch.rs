@@ -73,7 +73,8 @@ impl DutyRunner {
             }),
             BeaconResponse::PayloadStatus { status, .. } => return self.vote_on_payload(status, context),
             BeaconResponse::ProposalBasis { basis: Ok(basis), .. } => {
-                return self.review_preferences(basis, context);
+                self.review_preferences(basis, context);
+                return self.report_conflicts(context);
             }
             BeaconResponse::ProposalBasis { basis: Err(failure), .. } => {
                 return self.fail_to_fetch(failure, context);

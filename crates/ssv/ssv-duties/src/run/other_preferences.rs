@@ -7,21 +7,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::DutyEvent;
+use hearth_duties::{DutyEvent, with_gas_limit};
 use hearth_ssv::OperatorId;
-use hearth_types::{ChainSpec, Duty, ProposerPreferences, SigningRoot, faulty_tolerated};
+use hearth_types::{ChainSpec, Duty, DutyKind, ProposerPreferences, SigningRoot};
 
-use super::DutyRunner;
-use super::preferences::with_gas_limit;
+use super::{Context, DutyRunner};
 use crate::collection::is_valid;
+use crate::output::Output;
 use crate::seats::Committee;
 
 /// The usual gas limits are the whole millions up to this number.
 const MAX_MILLIONS: u64 = 1_000;
 
 impl DutyRunner {
-    /// Gas limits that more other operators have signed than can be dishonest, with the number of those operators.
-    pub(super) fn supported_gas_limits(
+    /// Number of other operators that have signed each gas limit, with our own fee recipient and dependent root.
+    pub(super) fn gas_limit_signers(
         &self,
         own: ProposerPreferences,
         spec: &ChainSpec,
@@ -34,17 +34,25 @@ impl DutyRunner {
             }
         }
 
-        let faulty = faulty_tolerated(committee.seats.count());
-        let mut supported = BTreeMap::new();
-        for (root, operators) in senders.into_iter().filter(|(_, operators)| operators.len() > faulty) {
+        let mut signers = BTreeMap::new();
+        for (root, operators) in senders {
             let Some(limit) = self.recover_gas_limit(own, &[root], spec) else { continue };
-            let signers =
-                operators.iter().filter(|operator| self.has_signed(**operator, root, committee)).count();
-            if signers > faulty {
-                supported.insert(limit, signers);
-            }
+            let valid = operators.iter().filter(|operator| self.has_signed(**operator, root, committee));
+            signers.insert(limit, valid.count());
         }
-        supported
+        signers
+    }
+
+    /// Reports lasting differences ahead of the block, while the operators can still change their settings.
+    pub(super) fn report_conflicts(&mut self, context: &mut Context<'_>) {
+        let duty = Duty { slot: self.id.slot, kind: DutyKind::ProposerPreferences };
+        let differences = self.other_preferences(duty, context.spec, context.committee);
+        let now = context.spec.slot_at(context.now).unwrap_or_default();
+        context.out.extend(self.preferences.conflicts.review(now, differences).into_iter().map(Output::Report));
+    }
+
+    pub(crate) fn has_reported_conflict(&self, difference: &DutyEvent) -> bool {
+        self.preferences.conflicts.has_reported(difference)
     }
 
     /// A report for each operator that has signed other preferences, and none of ours for the current dependent root.
@@ -82,9 +90,10 @@ impl DutyRunner {
                     "{operator} signed another gas limit than {ours}, or another fee recipient or dependent root"
                 ),
             };
+            let has_quorum = self.preferences.current().is_some();
             // An unknown root may only mean that its beacon node was on another branch.
-            let is_conflict = theirs.is_some() || self.preferences.current().is_none();
-            reports.push(DutyEvent::OtherPreferences { duty, operator, reason, is_conflict });
+            let is_conflict = theirs.is_some() || !has_quorum;
+            reports.push(DutyEvent::OtherPreferences { duty, operator, reason, is_conflict, has_quorum });
         }
         reports
     }

@@ -4,10 +4,14 @@
 //!
 //! Source: ssv-network.md 11.1.
 
-use hearth_duties::{Announcement, BeaconRequest, Deadlined, DutyMessage, ProposalBasis, SignedDuty};
-use hearth_types::{ChainSpec, Duty, DutyKind, ProposerPreferences, SignatureBytes, SignedObject};
+use hearth_duties::{
+    Announcement, BeaconRequest, ConflictWatch, Deadlined, DutyMessage, GasLimitFollower, GasLimits,
+    ProposalBasis, SignedDuty, are_gas_variants, with_gas_limit,
+};
+use hearth_types::{
+    ChainSpec, Duty, DutyKind, ProposerPreferences, SignatureBytes, SignedObject, faulty_tolerated,
+};
 
-use super::gas_limit::{GasLimits, NextGasLimit};
 use super::{Context, DutyRunner, OperatorConfig};
 use crate::address::MAX_PREFERENCES;
 use crate::output::Output;
@@ -19,8 +23,8 @@ pub(super) struct PreferencesState {
     pub(super) default: Option<ProposerPreferences>,
     /// Everything that it has signed, in order.
     pub(super) signed: Vec<ProposerPreferences>,
-    /// A lower gas limit that it follows at the next review.
-    postponed_limit: Option<u64>,
+    follower: GasLimitFollower,
+    pub(super) conflicts: ConflictWatch,
     /// The latest preferences with a group signature.
     complete: Option<SignedObject<ProposerPreferences>>,
     submission: Submission,
@@ -44,8 +48,7 @@ impl PreferencesState {
 
     /// Gas limits of the signed preferences that are otherwise the same as these.
     fn signed_limits(&self, like: ProposerPreferences) -> Vec<u64> {
-        let alike =
-            self.signed.iter().filter(|signed| with_gas_limit(like, signed.target_gas_limit) == **signed);
+        let alike = self.signed.iter().filter(|signed| are_gas_variants(like, **signed));
         alike.map(|signed| signed.target_gas_limit).collect()
     }
 
@@ -54,19 +57,6 @@ impl PreferencesState {
         let of_root = self.signed.iter().filter(|signed| signed.dependent_root == preferences.dependent_root);
         let has_room = self.signed.len() < MAX_PREFERENCES && of_root.count() < MAX_PREFERENCES - 1;
         has_room && !self.signed.contains(&preferences)
-    }
-
-    /// The gas limit to sign now, for an operator without a setting.
-    fn follow(&mut self, limits: &GasLimits, is_last_review: bool) -> Option<u64> {
-        let postponed = self.postponed_limit.take();
-        match limits.next() {
-            NextGasLimit::Nothing => None,
-            NextGasLimit::SignAfterWait(limit) if postponed.is_none() && !is_last_review => {
-                self.postponed_limit = Some(limit);
-                None
-            }
-            NextGasLimit::Sign(limit) | NextGasLimit::SignAfterWait(limit) => Some(limit),
-        }
     }
 }
 
@@ -95,24 +85,23 @@ impl DutyRunner {
             return;
         }
 
-        let support = self.supported_gas_limits(default, context.spec, context.committee);
-        let quorum = context.committee.seats.quorum();
-        let with_quorum = support.iter().rfind(|(_, signers)| **signers >= quorum).map(|(limit, _)| *limit);
         let limits = GasLimits {
             default: default.target_gas_limit,
-            supported: support.into_keys().collect(),
+            signers: self.gas_limit_signers(default, context.spec, context.committee),
+            faulty: faulty_tolerated(context.committee.seats.count()),
+            threshold: context.committee.seats.quorum(),
             signed: self.preferences.signed_limits(default),
         };
 
         let is_last_review = self.fetch_at.is_none();
-        let fixed = context.config.terms.gas_limit.or(with_quorum);
-        if let Some(limit) = fixed.or_else(|| self.preferences.follow(&limits, is_last_review)) {
+        let fixed = context.config.terms.gas_limit;
+        if let Some(limit) = fixed.or_else(|| self.preferences.follower.review(&limits, is_last_review)) {
             self.sign_preferences(with_gas_limit(default, limit), context);
         }
 
         // Our beacon node needs the fee recipient even if the others reach a quorum on a limit that we don't sign.
         let mut awaited = self.preferences.signed_limits(default);
-        awaited.extend(limits.supported);
+        awaited.extend(limits.supported());
         self.await_preferences(default, &awaited, context);
     }
 
@@ -189,8 +178,4 @@ impl DutyRunner {
         let duty = Duty { slot: self.id.slot, kind: DutyKind::ProposerPreferences };
         self.submit(duty, SignedDuty::Preferences(signed), context);
     }
-}
-
-pub(super) const fn with_gas_limit(preferences: ProposerPreferences, limit: u64) -> ProposerPreferences {
-    ProposerPreferences { target_gas_limit: limit, ..preferences }
 }

@@ -17,7 +17,7 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 use crate::keys::{RECIPIENT, id, key};
-use crate::world::World;
+use crate::world::{FIRST, World};
 
 /// The only proposal. Its preferences are signed from [`KNOWN`] on.
 const BLOCK: u64 = 15;
@@ -91,10 +91,18 @@ fn forged_signatures_and_another_fee_recipient_are_never_followed() {
 #[test]
 fn conflicting_settings_alarm_every_operator_before_and_after_the_block() {
     let mut world = committee(1, &[Some(36), Some(36), Some(60), Some(60)]);
+    world.run_to(KNOWN + 4);
+    for program in &world.programs {
+        assert_eq!(alarms(&program.reports), ["conflict"]);
+    }
     world.run_to(BLOCK);
-    assert_eq!(alarms(&world.reports), ["missing"]);
+    assert_eq!(alarms(&world.reports), ["conflict", "missing"]);
 
+    // Two beacon nodes receive the payload only after the first request for it.
+    world.programs[..2].iter_mut().for_each(|program| program.lacks_payloads = true);
     world.run_to(BLOCK + 2);
+    world.programs[..2].iter_mut().for_each(|program| program.lacks_payloads = false);
+    world.run_to(BLOCK + 3);
     for program in &world.programs {
         assert_eq!(alarms(&program.reports), ["conflict", "missing", "wrong recipient"]);
     }
@@ -107,6 +115,29 @@ fn operator_that_missed_the_signatures_during_a_restart_raises_no_alarm() {
     world.start(0);
     world.run_to(BLOCK + 2);
     assert_eq!(alarms(&world.reports), [""; 0]);
+}
+
+#[test]
+fn block_in_the_first_slot_after_the_wait_alarms_every_operator() {
+    let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 1, |chain| chain.with_blocks_every(FIRST));
+    world.run_to(FIRST + 2);
+    for program in &world.programs {
+        assert_eq!(alarms(&program.reports), ["wrong recipient"]);
+    }
+}
+
+#[test]
+fn leader_that_restarts_together_with_its_beacon_node_alarms_every_operator() {
+    const LEADER: u16 = (BLOCK % 4) as u16;
+    let mut world = committee(1, &[None; 4]);
+    world.run_to(KNOWN + 1);
+    world.start(LEADER.into());
+    world.chain.restart_beacon_node(BeaconNodeId(LEADER));
+
+    world.run_to(BLOCK + 2);
+    for program in &world.programs {
+        assert_eq!(alarms(&program.reports), ["wrong recipient"]);
+    }
 }
 
 /// Two honest operators share a limit, and the third has any default. The dishonest one sends any preferences, valid

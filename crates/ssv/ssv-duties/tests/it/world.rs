@@ -64,6 +64,8 @@ pub(crate) struct Program {
     pub(crate) reading: Option<Reading>,
     /// Whether its beacon node fails each request for a block.
     pub(crate) lacks_blocks: bool,
+    /// Whether its beacon node finds no payload envelopes.
+    pub(crate) lacks_payloads: bool,
     /// Chain whose blocks it reads, in place of those of the world.
     pub(crate) other_blocks: Option<Chain>,
     /// Whether its computer sleeps.
@@ -223,6 +225,7 @@ impl World {
             reading: Some(IN_SYNC),
             is_asleep: false,
             lacks_blocks: false,
+            lacks_payloads: false,
             other_blocks: None,
             is_honest: true,
             forges: false,
@@ -456,6 +459,7 @@ impl World {
             clients,
             scheduled_gas_limit,
             dependent_root,
+            lacks_payloads,
             is_asleep: false,
             ..
         } = &mut self.programs[number]
@@ -475,6 +479,9 @@ impl World {
                 if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
                     basis.scheduled_gas_limit = scheduled_gas_limit.or(basis.scheduled_gas_limit);
                     basis.dependent_root = dependent_root.unwrap_or(basis.dependent_root);
+                }
+                if *lacks_payloads && let BeaconResponse::PayloadRecipient(paid) = &mut response {
+                    *paid = Ok(None);
                 }
                 self.judge.see_response(number, &response);
                 (response, delay_ms)

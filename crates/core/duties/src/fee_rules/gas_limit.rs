@@ -1,0 +1,95 @@
+//! Chooses the gas limit of proposer preferences for an operator that has no setting of its own.
+//!
+//! Preferences have no consensus, and signing another limit withdraws no signature. So an operator signs one limit
+//! after another, from the highest down, until one of them has enough signatures.
+
+use std::collections::BTreeMap;
+
+/// What an operator knows about the preferences for one proposal, dependent root and fee recipient.
+#[derive(Debug)]
+pub struct GasLimits {
+    /// The limit to sign without regard to peers.
+    pub default: u64,
+    /// Limits that this operator has signed.
+    pub signed: Vec<u64>,
+    /// Number of other operators with a verified partial signature, by limit.
+    pub signers: BTreeMap<u64, usize>,
+    /// Number of operators that may be dishonest.
+    pub faulty: usize,
+    /// Partial signatures needed for a group signature.
+    pub threshold: usize,
+}
+
+impl GasLimits {
+    /// Limits that more other operators have signed than can be dishonest.
+    pub fn supported(&self) -> impl Iterator<Item = u64> {
+        self.signers.keys().copied().filter(|limit| self.signers_of(*limit) > self.faulty)
+    }
+
+    fn signers_of(&self, limit: u64) -> usize {
+        self.signers.get(&limit).copied().unwrap_or(0)
+    }
+
+    /// The highest limit that is left to sign. A default that too few peers share for the rest to follow comes last.
+    fn best_unsigned(&self) -> Option<u64> {
+        let candidates = self.supported().chain([self.default]);
+        let unsigned = candidates.filter(|limit| !self.signed.contains(limit));
+        unsigned.max_by_key(|limit| (self.signers_of(*limit) >= self.faulty, *limit))
+    }
+}
+
+/// Follows the other operators' gas limits for one proposal, with a review in every slot.
+#[derive(Debug, Default)]
+pub struct GasLimitFollower {
+    /// Whether the previous review put off a lower limit.
+    has_waited: bool,
+}
+
+impl GasLimitFollower {
+    /// The gas limit to sign now, if any.
+    pub fn review(&mut self, limits: &GasLimits, is_last_review: bool) -> Option<u64> {
+        let has_waited = std::mem::take(&mut self.has_waited);
+
+        let complete = limits.supported().filter(|limit| limits.signers_of(*limit) >= limits.threshold);
+        if let Some(limit) = complete.max() {
+            return if limits.signed.contains(&limit) { None } else { Some(limit) };
+        }
+
+        // The signers of a lower limit get a slot to follow ours first, because two groups that follow each other at
+        // once would publish two different preferences.
+        let limit = limits.best_unsigned()?;
+        let steps_down = limits.signed.iter().any(|signed| *signed > limit);
+        if steps_down && !has_waited && !is_last_review {
+            self.has_waited = true;
+            return None;
+        }
+        Some(limit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limits_are_signed_from_the_highest_down() {
+        for (name, signers, signed, expected, waits) in [
+            ("a shared default first", &[(36, 2), (200, 1)][..], &[][..], Some(200), false),
+            ("a lone default last", &[(36, 2)], &[], Some(36), false),
+            ("a single operator", &[(300, 1)], &[200], None, false),
+            ("the highest of several", &[(36, 2), (300, 2), (250, 2)], &[200], Some(300), false),
+            ("ours has support but no quorum", &[(200, 2), (36, 2)], &[200], Some(36), true),
+            ("the others have a quorum", &[(300, 2), (36, 3)], &[200], Some(36), false),
+        ] {
+            let signers = signers.iter().copied().collect();
+            let limits = GasLimits { default: 200, signed: signed.into(), signers, faulty: 1, threshold: 3 };
+            assert_eq!(GasLimitFollower::default().review(&limits, true), expected, "last review: {name}");
+
+            let mut follower = GasLimitFollower::default();
+            if waits {
+                assert_eq!(follower.review(&limits, false), None, "{name}");
+            }
+            assert_eq!(follower.review(&limits, false), expected, "{name}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! The proposer preferences that other operators have signed. Only valid partial signatures count.
+
+use std::collections::BTreeMap;
+
+use hearth_types::{Duty, DutyKind, ProposerPreferences, Slot};
+
+use super::{Output, Workflow};
+use crate::{DutyEvent, DutyProtocol, are_gas_variants};
+
+impl<D: DutyProtocol> Workflow<D> {
+    /// Number of other operators that have signed each gas limit, with our own fee recipient and dependent root.
+    pub(super) fn gas_limit_signers(&self, duty: Duty, own: ProposerPreferences) -> BTreeMap<u64, usize> {
+        let mut signers = BTreeMap::new();
+        let Some(active) = self.active_duties.get(&duty) else { return signers };
+
+        for (share, sent) in active.collection.preferences_of_others(self.cluster.me.share()) {
+            for other in sent {
+                if are_gas_variants(own, other) && active.collection.has_signed(&self.cluster, share, other) {
+                    *signers.entry(other.target_gas_limit).or_default() += 1;
+                }
+            }
+        }
+        signers
+    }
+
+    /// Reports lasting differences ahead of the block, while the operators can still change their settings.
+    pub(super) fn report_conflicts(&mut self, slot: Slot, out: &mut Vec<Output>) {
+        let differences = self.other_preferences(Duty { slot, kind: DutyKind::ProposerPreferences });
+        if let Some(preferred) = self.settled.preferred.get_mut(&slot) {
+            out.extend(preferred.conflicts.review(self.now, differences).into_iter().map(Output::Report));
+        }
+    }
+
+    /// At the end of the duty, reports the remaining differences. Returns all of them, to explain a failure.
+    pub(super) fn report_other_preferences(&mut self, duty: Duty, out: &mut Vec<Output>) -> Vec<String> {
+        if duty.kind != DutyKind::ProposerPreferences {
+            return Vec::new();
+        }
+        let Some(preferred) = self.settled.preferred.get(&duty.slot) else { return Vec::new() };
+
+        // Preferences for an outdated dependent root don't count as done.
+        if preferred.current().is_none()
+            && let Some(active) = self.active_duties.get_mut(&duty)
+        {
+            active.progress.complete = 0;
+            active.progress.accepted = 0;
+        }
+
+        let mut reasons = Vec::new();
+        for difference in self.other_preferences(duty) {
+            if let DutyEvent::OtherPreferences { reason, .. } = &difference {
+                reasons.push(reason.clone());
+            }
+            if !preferred.conflicts.has_reported(&difference) {
+                out.push(Output::Report(difference));
+            }
+        }
+        reasons
+    }
+
+    /// A report for each operator that has signed another fee recipient, or none of our gas limits.
+    fn other_preferences(&self, duty: Duty) -> Vec<DutyEvent> {
+        let active = self.active_duties.get(&duty).filter(|active| !active.progress.closed);
+        let Some((active, preferred)) = active.zip(self.settled.preferred.get(&duty.slot)) else {
+            return Vec::new();
+        };
+        let Some(own) = preferred.signed.last() else { return Vec::new() };
+        let own_limits: Vec<_> = preferred.signed.iter().map(|signed| signed.target_gas_limit).collect();
+
+        let mut reports = Vec::new();
+        for (share, sent) in active.collection.preferences_of_others(self.cluster.me.share()) {
+            let Some(other) = sent.last() else { continue };
+            let (what, theirs, ours) = if other.fee_recipient != own.fee_recipient {
+                ("fee recipient", other.fee_recipient.to_string(), own.fee_recipient.to_string())
+            } else if !sent.iter().any(|one| own_limits.contains(&one.target_gas_limit)) {
+                ("gas limit", other.target_gas_limit.to_string(), own.target_gas_limit.to_string())
+            } else {
+                continue;
+            };
+            if !active.collection.has_signed(&self.cluster, share, *other) {
+                continue;
+            }
+
+            reports.push(DutyEvent::OtherPreferences {
+                duty,
+                operator: share.operator(),
+                reason: format!("operator {} signed the {what} {theirs}, this one {ours}", share.get()),
+                is_conflict: true,
+                has_quorum: preferred.current().is_some(),
+            });
+        }
+        reports
+    }
+}
