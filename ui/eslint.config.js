@@ -26,6 +26,15 @@ export default ts.config(
     },
   },
   {
+    files: ["**/*.test.ts"],
+    rules: {
+      "no-restricted-properties": [
+        "error",
+        { object: "vi", property: "mock", message: "Test files share their modules, so a mock would leak." },
+      ],
+    },
+  },
+  {
     files: ["tests/browser/*.ts"],
     rules: {
       "no-restricted-properties": ["error", { object: "expect", property: "poll", message: "Use `eventually`." }],

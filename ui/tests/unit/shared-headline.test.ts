@@ -1,14 +1,12 @@
 import { render, screen } from "@testing-library/svelte";
-import { assert, expect, test, vi } from "vitest";
+import { assert, expect, test } from "vitest";
 
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
 import { SCENARIOS } from "../../src/backend/fake/scenarios";
 import { World } from "../../src/backend/fake/world";
 import SharedStake from "../../src/screens/shared/SharedStake.svelte";
-
-const useApp = vi.hoisted(() => vi.fn());
-vi.mock("../../src/model/app.svelte", () => ({ useApp }));
+import WithApp from "./WithApp.svelte";
 
 const HEADLINE = "Waiting for Dr. Lee to pay.";
 
@@ -19,7 +17,7 @@ test.each([
   const [world, clock] = [new World(), new HeldClock()];
   SCENARIOS["shared-staking"](world);
   const backend = new FakeBackend(world, clock);
-  useApp.mockReturnValue({ backend, clock, node: { stale: true } });
+  const app = { backend, clock, node: { stale: true } };
 
   const [cluster] = world.view(START_MS).clusters;
   assert(cluster !== undefined);
@@ -27,6 +25,6 @@ test.each([
   delete shared.headline;
   delete shared.detail;
 
-  render(SharedStake, { cluster, shared: { ...shared, ...texts } });
+  render(SharedStake, { cluster, shared: { ...shared, ...texts } }, { wrapper: WithApp, wrapperProps: { app } });
   expect(screen.queryByText(HEADLINE)).not.toBeNull();
 });

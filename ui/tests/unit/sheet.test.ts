@@ -1,11 +1,10 @@
 import { render } from "@testing-library/svelte";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 
 import { registrationOf } from "../../src/backend/fake/ssv";
 import { allowsChain, isAsRead, type Explanation } from "../../src/screens/stake/sheet";
 import Sheet from "../../src/screens/stake/Sheet.svelte";
-
-vi.mock("../../src/model/app.svelte", () => ({ useApp: () => ({ practice: null }) }));
+import WithApp from "./WithApp.svelte";
 
 const { sheet } = registrationOf(
   { owner: "0x12", operators: [], needed: 3, validators: [] },
@@ -14,7 +13,8 @@ const { sheet } = registrationOf(
 if (sheet === undefined) throw new Error("the fake has sheets");
 
 function unfolded(explanation: Explanation): string {
-  const { container } = render(Sheet, { explanation, network: "hoodi", test: true, pays: true });
+  const props = { explanation, network: "hoodi", test: true, pays: true };
+  const { container } = render(Sheet, props, { wrapper: WithApp, wrapperProps: { app: { practice: null } } });
   container.querySelector("details")?.remove();
   return container.textContent;
 }
