@@ -7,7 +7,7 @@ use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Validator;
-use crate::outflow::{Outflow, decode_outflows, find_execution};
+use crate::outflow::{Outflow, decode_new_owner, decode_outflows, find_execution};
 use crate::proposal::{Action, Proposal};
 use crate::reading::{Event, Finalized, Reading};
 use crate::roster::Roster;
@@ -58,6 +58,9 @@ pub(crate) struct Executed {
     /// Read from its block, if no proposal is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) decoded: Option<Vec<Outflow>>,
+    /// The wallet that it swaps in, read from its block in the same way.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) new_owner: Option<ExecutionAddress>,
 }
 
 impl Executed {
@@ -191,6 +194,14 @@ impl Ledger {
         None
     }
 
+    /// Whether this wallet has ever replaced an owner, even if it has been replaced since.
+    pub(crate) fn has_swapped_in(&self, wallet: ExecutionAddress) -> bool {
+        self.executions().any(|executed| match executed.proposal {
+            Some(Proposal { action: Action::ReplaceWallet { new, .. }, .. }) => new == wallet,
+            _ => executed.new_owner == Some(wallet),
+        })
+    }
+
     pub(crate) fn executions(&self) -> impl DoubleEndedIterator<Item = &Executed> {
         self.records.iter().filter_map(|record| match record {
             Record::Executed(executed) => Some(executed),
@@ -233,6 +244,7 @@ impl Ledger {
                 inputs.find_map(|input| find_execution(input, roster.safe(), nonce, executed.hash))
             {
                 executed.decoded = decode_outflows(&found, roster, validator);
+                executed.new_owner = decode_new_owner(&found);
             }
         }
     }

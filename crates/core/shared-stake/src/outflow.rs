@@ -75,6 +75,14 @@ fn decode_execution(data: &[u8], safe: SafeId, nonce: u64) -> Option<SafeTransac
     Some(transaction)
 }
 
+pub(crate) fn decode_new_owner(transaction: &SafeTransaction) -> Option<ExecutionAddress> {
+    if transaction.to != transaction.safe.address {
+        return None;
+    }
+    let swap: abi::swapOwnerCall = abi::decode_prefix(&transaction.data)?;
+    Some(abi::from_address(swap.newOwner))
+}
+
 /// Returns `None` if the outcome depends on code that Hearth doesn't know.
 pub(crate) fn decode_outflows(
     transaction: &SafeTransaction,

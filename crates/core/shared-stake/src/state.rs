@@ -197,7 +197,7 @@ impl SharedStake {
             let is_approved = signed
                 .zip(self.own_wallet(cluster))
                 .is_some_and(|(signed, own)| signed.signatures.contains_key(&own));
-            Executed { hash, block, proposal, is_approved, decoded: None }
+            Executed { hash, block, proposal, is_approved, decoded: None, new_owner: None }
         });
         ledger.decode_executions(&self.roster, &cluster.validator, reading);
         ledger

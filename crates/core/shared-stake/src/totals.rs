@@ -12,6 +12,7 @@ mod transfers;
 
 use hearth_types::{ExecutionAddress, Wei};
 
+use self::shortfall::Coverage;
 use crate::amount::{DUST, FIRST_DEPOSIT, STAKE, portion_rounded_up};
 use crate::ledger::{Executed, Ledger, Record};
 use crate::outflow::Outflow;
@@ -29,12 +30,14 @@ pub(crate) struct MemberTotals {
     pub(crate) refunded: Wei,
     /// All common money that they have received.
     pub(crate) paid_out: Wei,
-    /// Assignable money that they have received without this node's member confirming it.
-    unconfirmed: Wei,
+    /// Refunds of assignable money that this node's member didn't confirm, made when a payout was possible too.
+    possible_payout: Wei,
+    /// The doubtful money that only they can get, because others have been paid ahead of them.
+    arrears: Wei,
     /// The least that their reserve must have.
     pub(crate) in_reserve: Wei,
-    /// What they are due, but neither the Safe nor their reserve can cover.
-    pub(crate) missing: Wei,
+    /// What their reserve has paid to someone else.
+    taken_from_reserve: Wei,
 }
 
 impl MemberTotals {
@@ -62,6 +65,7 @@ pub(crate) struct Totals {
     pub(crate) unconfirmed: Wei,
     /// Whether the Safe has done anything whose effect this node doesn't know.
     pub(crate) has_blind_spot: bool,
+    pub(crate) coverage: Coverage,
 }
 
 impl Totals {
@@ -144,10 +148,19 @@ fn last_proof_of_funding(records: &[&Record]) -> Option<usize> {
     let mut last = None;
     // From then on, a beacon node that shows no stake may be lying, or unable to find the validator after a fork.
     let mut may_have_deposited = false;
+    // A denial between two reports of a complete stake proves nothing either.
+    let mut was_reported_complete = false;
+    let mut denial = None;
 
     for (index, record) in records.iter().enumerate() {
         match record {
-            Record::Balance { phase: Phase::Funding, .. } if !may_have_deposited => last = Some(index),
+            Record::Balance { phase: Phase::Funding, .. } if may_have_deposited => {}
+            Record::Balance { phase: Phase::Funding, .. } if was_reported_complete => denial = Some(index),
+            Record::Balance { phase: Phase::Funding, .. } => last = Some(index),
+            Record::Balance { phase: Phase::Staking, .. } => {
+                was_reported_complete = true;
+                denial = None;
+            }
             Record::Gap { .. } => may_have_deposited = true,
             Record::Executed(executed) => match executed.outflows().as_deref() {
                 None => may_have_deposited = true,
@@ -160,7 +173,7 @@ fn last_proof_of_funding(records: &[&Record]) -> Option<usize> {
             _ => {}
         }
     }
-    last
+    last.max(denial)
 }
 
 struct Replay<'a> {
@@ -282,7 +295,7 @@ impl Replay<'_> {
     }
 
     fn is_unconfirmed_wallet(&self, wallet: ExecutionAddress) -> bool {
-        let is_new = self.owners.contains(&wallet) || self.ledger.replaced_by(wallet, self.roster).is_some();
+        let is_new = self.owners.contains(&wallet) || self.ledger.has_swapped_in(wallet);
         is_new && self.roster.beneficiary(wallet).is_none()
     }
 

@@ -31,7 +31,7 @@ impl Rules<'_> {
     }
 
     pub(super) fn review_refund(&self, amounts: &[Wei]) -> Result<Findings, Refusal> {
-        require(self.settled.above_held(amounts) <= self.settled.assignable(), Refusal::AboveDue)?;
+        require(self.settled.can_refund(amounts), Refusal::AboveDue)?;
 
         let scope = self.refund_scope(amounts);
         let mut findings = Findings::new(Kind::Refund(scope));

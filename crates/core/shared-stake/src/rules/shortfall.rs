@@ -13,16 +13,20 @@ use crate::state::SharedStake;
 impl Rules<'_> {
     /// As of the finalized block.
     fn shortfall(&self) -> Shortfall {
-        let own = self.own(&self.settled.members).unwrap_or_default();
         let unreadable = self.settled.vanished.max(self.untraced_stake());
+        let mut unverified: Wei =
+            [unreadable, self.settled.unconfirmed, self.untraced_reserve()].into_iter().sum();
+        let mut missing = Wei::ZERO;
 
-        // The member may have received their money in a transfer that this node couldn't read.
-        let maybe_received = own.missing.min(unreadable);
-        let unverified = [unreadable, maybe_received, self.settled.unconfirmed, self.untraced_reserve()];
-        Shortfall {
-            missing: without_dust(own.missing.saturating_sub(maybe_received)),
-            unverified: without_dust(unverified.into_iter().sum()),
+        if let Some(member) = self.state.own_position(self.cluster) {
+            let coverage = &self.settled.coverage;
+            missing = coverage.certain_loss(self.state.plan(), member, unreadable);
+
+            // The rest of a loss raises the warning again, so that no earlier doubt can hide it.
+            let possible_loss = coverage.loss(self.state.plan(), member).saturating_sub(missing);
+            unverified = unverified.saturating_add(possible_loss);
         }
+        Shortfall { missing: without_dust(missing), unverified: without_dust(unverified) }
     }
 
     /// A changed Safe can approve a transaction of a reserve without executing one itself.

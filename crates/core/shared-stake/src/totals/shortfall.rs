@@ -3,11 +3,60 @@
 //! The check is cumulative, so a fair payout in several transactions passes, and a theft in many small ones doesn't.
 
 use alloy_primitives::U256;
-use hearth_types::Wei;
+use hearth_types::{MemberIndex, Wei};
 
-use super::{Totals, add, take};
+use super::{MemberTotals, Totals, add, take};
 use crate::amount::{DUST, without_dust};
 use crate::plan::Plan;
+
+/// The members' claims on the Safe, and the money that is there for them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Coverage {
+    members: Vec<MemberTotals>,
+    income: Wei,
+    available: Wei,
+}
+
+impl Coverage {
+    /// What a member is due, but neither the Safe nor their reserve can cover.
+    pub(crate) fn loss(&self, plan: &Plan, member: MemberIndex) -> Wei {
+        let dues = self.dues(plan);
+        let Some((totals, due)) = self.members.iter().zip(&dues).nth(member.as_usize()) else {
+            return Wei::ZERO;
+        };
+
+        let total_due: Wei = dues.iter().sum();
+        let deficit = total_due.saturating_sub(self.available);
+        pro_rata(deficit, *due, total_due).saturating_add(totals.taken_from_reserve)
+    }
+
+    /// The loss that remains if everything that this node couldn't verify went in the member's favor.
+    pub(crate) fn certain_loss(&self, plan: &Plan, member: MemberIndex, unreadable: Wei) -> Wei {
+        let mut best_case = self.clone();
+        best_case.count_as_payout(member, unreadable);
+        let with_refunds_as_booked = best_case.loss(plan, member);
+
+        // A payout of a gift in single transfers starts out like a refund.
+        for (recipient, totals) in MemberIndex::enumerate(&self.members) {
+            best_case.count_as_payout(recipient, totals.possible_payout);
+        }
+        self.loss(plan, member).min(with_refunds_as_booked).min(best_case.loss(plan, member))
+    }
+
+    fn count_as_payout(&mut self, member: MemberIndex, wei: Wei) {
+        if let Some(member) = self.members.get_mut(member.as_usize()) {
+            add(&mut member.paid_out, wei);
+            add(&mut self.income, wei);
+        }
+    }
+
+    fn dues(&self, plan: &Plan) -> Vec<Wei> {
+        let shares = self.members.iter().zip(plan.divide(self.income));
+        shares
+            .map(|(member, share)| member.held.saturating_add(share).saturating_sub(member.paid_out))
+            .collect()
+    }
+}
 
 impl Totals {
     /// All common money that the Safe is known to have had.
@@ -18,35 +67,51 @@ impl Totals {
     }
 
     pub(super) fn check_coverage(&mut self, plan: &Plan) {
-        let shares = self.members.iter().zip(plan.divide(self.income()));
-        let dues = Vec::from_iter(
-            shares.map(|(member, share)| member.held.saturating_add(share).saturating_sub(member.paid_out)),
-        );
-        let total_due: Wei = dues.iter().sum();
-        let available = self.balance.saturating_add(self.exit_fees).saturating_sub(self.unassigned);
-        let deficit = total_due.saturating_sub(available);
+        self.coverage = Coverage {
+            members: self.members.clone(),
+            income: self.income(),
+            available: self.balance.saturating_add(self.exit_fees).saturating_sub(self.unassigned),
+        };
 
-        for (member, due) in self.members.iter_mut().zip(dues) {
-            // What was booked as their refund may have been the first transfer of a payout.
-            add(&mut member.missing, pro_rata(deficit, due, total_due).saturating_sub(member.unconfirmed));
-
-            // A payment from a member who has received too much may be a repayment.
-            let above_due = member.held.saturating_sub(due);
-            if above_due >= DUST {
-                add(&mut self.doubtful, take(&mut member.held, above_due));
-            }
+        // A payment from a member who has received too much may be a repayment.
+        for (member, due) in self.members.iter_mut().zip(self.coverage.dues(plan)) {
+            let above_due = without_dust(member.held.saturating_sub(due));
+            add(&mut self.doubtful, take(&mut member.held, above_due));
         }
-
-        // After uneven transfers, the money that would even them out isn't simply everyone's.
-        let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
-        let behind = plan.smallest_total_covering(&paid_out).saturating_sub(paid_out.iter().sum());
-        add(&mut self.doubtful, without_dust(behind));
 
         // Otherwise the first member to get a refund would leave the whole loss to the others.
         if self.held() > self.balance.saturating_add(self.exit_fees) {
             self.doubt_held_money();
         }
         self.limit_assignable_to_balance();
+
+        self.set_aside_arrears(plan);
+    }
+
+    /// After uneven transfers, the common money that would even them out is only for the members who are behind.
+    fn set_aside_arrears(&mut self, plan: &Plan) {
+        let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
+        let even_total = plan.smallest_total_covering(&paid_out);
+        let total_behind = even_total.saturating_sub(paid_out.iter().sum());
+        if total_behind < DUST {
+            return;
+        }
+
+        let available = total_behind.min(self.common());
+        for (member, even_share) in self.members.iter_mut().zip(plan.divide(even_total)) {
+            member.arrears = pro_rata(available, even_share.saturating_sub(member.paid_out), total_behind);
+            add(&mut self.doubtful, member.arrears);
+        }
+    }
+
+    /// Whether a refund can have these amounts, if its signers confirm whose money it is.
+    pub(crate) fn can_refund(&self, amounts: &[Wei]) -> bool {
+        let mut needed = Wei::ZERO;
+        for (member, wei) in self.members.iter().zip(amounts) {
+            // Arrears that this refund leaves in the Safe can't go to anyone else.
+            add(&mut needed, wei.saturating_sub(member.held).max(member.arrears));
+        }
+        needed <= self.assignable()
     }
 }
 

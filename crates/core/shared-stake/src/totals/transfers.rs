@@ -27,10 +27,10 @@ impl Replay<'_> {
         }
 
         let payout = self.payout_within(&amounts);
+        let may_be_refund = self.may_be_refund(&payout);
         for ((member, amount), share) in self.totals.members.iter_mut().zip(&mut amounts).zip(payout) {
             add(&mut member.paid_out, take(amount, share));
-            if self.phase == Phase::Unclear {
-                // It may have been a refund with the same proportions.
+            if may_be_refund {
                 add(&mut self.totals.doubtful, take(&mut member.held, share));
             }
         }
@@ -42,8 +42,8 @@ impl Replay<'_> {
             let common = self.spend_unowned(amount.saturating_sub(own), is_approved);
             add(&mut member.refunded, amount.saturating_sub(common));
             add(&mut member.paid_out, common);
-            if !is_approved {
-                add(&mut member.unconfirmed, amount.saturating_sub(own).saturating_sub(common));
+            if !is_approved && self.phase != Phase::Funding {
+                add(&mut member.possible_payout, amount.saturating_sub(own).saturating_sub(common));
             }
         }
         self.totals.members = members;
@@ -68,6 +68,14 @@ impl Replay<'_> {
         plan.largest_payout_within(amounts)
     }
 
+    /// Contributions that the Safe hasn't deposited have the proportions of a payout, and so does their refund.
+    fn may_be_refund(&self, payout: &[Wei]) -> bool {
+        if self.totals.is_fully_deposited() {
+            return false;
+        }
+        self.phase == Phase::Unclear || self.totals.above_held(payout) <= self.totals.unassigned
+    }
+
     /// Books money that wasn't held for its recipient. Returns how much of it was certainly common money.
     fn spend_unowned(&mut self, wei: Wei, is_approved: bool) -> Wei {
         let assigned = self.totals.take_assignable(wei);
@@ -90,7 +98,7 @@ impl Replay<'_> {
         let Some(member) = self.owner_of_reserve(reserve) else { return };
         take(&mut member.in_reserve, wei);
         if !reaches_owner {
-            add(&mut member.missing, wei);
+            add(&mut member.taken_from_reserve, wei);
         }
     }
 

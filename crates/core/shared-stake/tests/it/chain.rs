@@ -152,7 +152,10 @@ impl Chain {
 
     pub(crate) fn is_payout(&self, block: &Block, transfers: &[Transfer]) -> bool {
         let is_own_money = transfers.iter().all(|it| it.wei.get() <= block.money[self.holder(it.to)].claim);
-        block.is_complete() && self.is_by_parts(transfers) && !is_own_money
+        let total: u128 = transfers.iter().map(|it| it.wei.get()).sum();
+        let claims: u128 = block.money.iter().map(|money| money.claim).sum();
+        let shares_rewards = block.deposited_by_safe >= 32 * ETH && total + claims <= block.safe.balance.get();
+        block.is_complete() && self.is_by_parts(transfers) && (shares_rewards || !is_own_money)
     }
 
     /// All that a member should have received once the Safe is emptied after this block.

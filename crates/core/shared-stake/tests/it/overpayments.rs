@@ -129,6 +129,42 @@ fn direct_completion_leaves_each_payment_with_its_payer() {
 }
 
 #[test]
+fn refund_in_the_proportions_of_a_payout_happens_once_after_a_direct_completion() {
+    let mut world = paid_by(3);
+    send(&mut world, 3, 200, 40 * ETH);
+    world.gossip();
+    world.chain.mine().deposits.push(32 * ETH);
+    world.chain.finalize();
+
+    let assignment = [(index(3), Wei::from_eth(8))].into();
+    world.run(&Request::Refund { scope: Scope::Excess, assignment, reserved: Vec::new() });
+    assert_eq!(world.received(), [8 * ETH; 4]);
+    assert_eq!(
+        world.propose(&refund(Scope::Excess)),
+        Err(Refusal::AssignmentNeeded { wei: Wei::from_eth(32) })
+    );
+}
+
+#[test]
+fn beacon_node_that_briefly_denies_a_direct_completion_makes_no_rewards_assignable() {
+    let mut world = paid_by(4);
+    let denial = world.node(0).reading.stake;
+    world.chain.mine().deposits.push(32 * ETH);
+    world.chain.finalize();
+    world.run(&refund(Scope::Excess));
+
+    for false_stake in [None, Some(denial), None] {
+        world.nodes[0].false_stake = false_stake;
+        world.chain.reward(4 * ETH);
+        world.chain.finalize();
+        world.gossip();
+    }
+    assert_eq!(world.review(&[ETH]), Err(Refusal::AboveDue));
+    world.run(&PAYOUT);
+    assert_eq!(world.received(), [11 * ETH; 4]);
+}
+
+#[test]
 fn overpayment_that_another_tool_has_deposited_is_not_refunded_from_the_rewards() {
     let mut world = paid_by(3);
     send(&mut world, 1, 0, 8 * ETH);

@@ -120,7 +120,8 @@ fn overpayment_and_a_gift_survive_a_payout_in_single_transfers() {
     let mut world = exited();
     world.chain.pay(account(0, 200), 4 * ETH);
     (0..4).rev().for_each(|member| call(&mut world, account(member, 0), 9, &[]));
-    assert_eq!(report(&mut world), [0, 4_000]);
+    // If those 4 ETH were this member's own, the others have also taken 3 ETH too much.
+    assert_eq!(report(&mut world), [0, 4_000 + 3_000]);
 }
 
 #[test]
@@ -134,6 +135,64 @@ fn earlier_unverified_amount_hides_no_theft() {
 
     distribute(&mut world, &[32 * ETH]);
     assert_eq!(report(&mut world), [8_000, 0]);
+}
+
+#[test]
+fn earlier_refund_that_the_member_did_not_sign_hides_no_theft() {
+    // Once the stake is complete, the 8 ETH may have been a gift to all, and so part of this member's 10.
+    for (is_staking, expected) in [(false, [8_000, 0]), (true, [2_000, 8_000 + 6_000])] {
+        let mut world = if is_staking { exited() } else { World::of_four().opened().paid_by(3) };
+        world.chain.pay(account(3, 200), 8 * ETH);
+        distribute(&mut world, &[0, 0, 0, 8 * ETH]);
+        assert_eq!(report(&mut world), [0, 8_000]);
+        world.nodes[3].state.acknowledge_shortfall();
+
+        if !is_staking {
+            world.pay(3).unwrap();
+        }
+        distribute(&mut world, &[32 * ETH]);
+        assert_eq!(report(&mut world), expected);
+    }
+}
+
+#[test]
+fn earlier_unreadable_outflow_hides_no_theft() {
+    let mut world = World::of_four().staking();
+    world.run(&EXIT);
+    world.chain.reward(8 * ETH);
+    world.chain.finalize();
+    world.gossip();
+    call(&mut world, OUTSIDER, 8, b"call");
+    assert_eq!(report(&mut world), [0, 8_000]);
+    world.nodes[3].state.acknowledge_shortfall();
+
+    world.chain.withdraw();
+    distribute(&mut world, &[32 * ETH]);
+    assert_eq!(report(&mut world), [2_000, 8_000 + 6_000]);
+}
+
+#[test]
+fn after_uneven_transfers_each_member_can_get_only_their_own_share_of_the_withdrawals() {
+    let mut world = exited();
+    world.nodes[0].has_blocks = true;
+    call(&mut world, account(1, 0), 8, &[]);
+
+    assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
+    assert_eq!(world.review(&[8 * ETH + 1]), Err(Refusal::AboveDue));
+    assert_eq!(world.review(&[8 * ETH, 0, 8 * ETH, 8 * ETH]), Ok(Kind::Refund(Scope::Excess)));
+}
+
+#[test]
+fn payout_to_a_wallet_that_was_an_owner_for_a_while_is_no_theft() {
+    let mut world = exited();
+    let swap = |old, new| Action::ReplaceWallet { previous: account(2, 0), old, new };
+    let wallets = [account(0, 0), account(1, 0), account(2, 0), account(3, 1)];
+    let transfers = wallets.map(|to| Transfer { to, wei: Wei::from_eth(8) }).to_vec();
+
+    world.act_outside(swap(account(3, 0), account(3, 1)));
+    world.act_outside(Action::Distribute { transfers });
+    world.act_outside(swap(account(3, 1), account(3, 2)));
+    assert_eq!(report(&mut world), [0, 32_000]);
 }
 
 #[test]

@@ -418,7 +418,8 @@ async fn confirmed_plan_outlasts_each_view_and_a_damaged_one_is_confirmed_again(
     );
     expected["differs"] = json!(true);
     let mut swapped = honest.clone();
-    (swapped.members[2].position, swapped.members[3].position) = (MemberIndex::new(3), MemberIndex::new(2));
+    swapped.members[2].position = MemberIndex::new(3);
+    swapped.members[3].position = MemberIndex::new(2);
     for view in [
         swapped,
         SharedStakeView::default(),

@@ -127,10 +127,12 @@ impl Search {
         let is_warned = review.warnings.iter().any(|it| matches!(it, Warning::MayShareOverpayment { .. }));
         let own_money: u128 = chain.head().money.iter().map(|money| money.claim).sum();
         let total: u128 = review.recipients.iter().map(|it| it.wei.get()).sum();
-        let is_refund = review
+        let is_own_money = review
             .recipients
             .iter()
             .all(|it| it.wei.get() <= chain.settled().money[it.position.as_usize()].claim);
+        // After the deposits, a member who is warned about a payout asks for a refund instead of treating it as one.
+        let is_refund = is_own_money && chain.settled().deposited_by_safe < 32 * ETH;
         let is_common =
             chain.settled().is_complete() && total + own_money <= chain.head().safe.balance.get() + DUST.get();
         let must_check = is_warned || review.doubt == Some(Doubt::History);
