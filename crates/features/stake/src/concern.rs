@@ -8,7 +8,7 @@ use hearth_api::deposit::DepositCheck;
 use hearth_api::deposit_checklist::{ChecklistItem, open_checklist_items};
 use hearth_api::view::OperatorStatus;
 
-pub(crate) use forks::{ForkRisk, ForkTimes, fork_risks};
+pub(crate) use forks::{ForkRisk, ForkTimes, fork_risks, unknown_fork_starts};
 
 /// Operators of a cluster or committee, as this node sees them.
 #[derive(Clone, Debug)]

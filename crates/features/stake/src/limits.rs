@@ -3,8 +3,8 @@
 //! Source: consensus-specs, electra/beacon-chain.md and gloas/beacon-chain.md, `get_consolidation_churn_limit`.
 
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS};
-use hearth_beacon::Config;
-use hearth_types::{ExecutionAddress, ForkVersion, Network};
+use hearth_beacon::{Config, unknown_forks};
+use hearth_types::{Epoch, ExecutionAddress, ForkVersion, Network};
 
 pub(crate) const ETH: u64 = 1_000_000_000;
 
@@ -29,6 +29,8 @@ pub(crate) struct Limits {
     pub(crate) payout_delay: u64,
     pub(crate) max_withdrawals: usize,
     pub(crate) max_consolidations: usize,
+    /// Forks that this version doesn't know, earliest first.
+    pub(crate) unknown_forks: Vec<Epoch>,
     churn: Churn,
 }
 
@@ -71,6 +73,7 @@ impl Limits {
             payout_delay: number("MIN_VALIDATOR_WITHDRAWABILITY_DELAY", 256)?,
             max_withdrawals: count("PENDING_PARTIAL_WITHDRAWALS_LIMIT", 1 << 27)?,
             max_consolidations: count("PENDING_CONSOLIDATIONS_LIMIT", 1 << 18)?,
+            unknown_forks: unknown_forks(config).ok()?,
             churn: Churn {
                 least: number("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * ETH)?,
                 quotient: number("CHURN_LIMIT_QUOTIENT", 1 << 16)?,

@@ -94,7 +94,7 @@ pub use forks::{ForkChange, fork_change};
 pub use http::{NoTrustRoots, ProxyRequest, Timeouts};
 pub use inclusion::{NotCounted, Places, last_block_for};
 pub use log_scanner::{LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder};
-pub use network::Difference;
+pub use network::{Difference, unknown_forks};
 pub use node::{BeaconNode, Health};
 pub use nodes::{BeaconNodes, ChainEvent, Proposals};
 pub use old_states::RECENT_EPOCHS;

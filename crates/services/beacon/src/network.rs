@@ -72,7 +72,8 @@ pub(crate) fn chain_spec(
     if forks.first().is_some_and(|first| first.version != genesis.genesis_fork_version) {
         return Err(SpecProblem::Contradiction("the fork version at genesis"));
     }
-    let horizon = unknown_forks(config)?.min(unnamed_forks(&forks, schedule.unwrap_or_default())?);
+    let unnamed = unnamed_forks(&forks, schedule.unwrap_or_default())?;
+    let horizon = unknown_forks(config)?.into_iter().fold(unnamed, Epoch::min);
     let genesis_ms =
         genesis.genesis_time_s.checked_mul(1_000).ok_or(SpecProblem::OutOfRange("genesis time"))?;
     Ok(ChainSpec::new(
@@ -190,16 +191,17 @@ fn known_forks(config: &Config) -> Result<Vec<ScheduledFork>, SpecProblem> {
     Ok(forks)
 }
 
-/// First epoch of a fork in `config/spec` whose name this version does not know.
-fn unknown_forks(config: &Config) -> Result<Epoch, SpecProblem> {
-    let mut horizon = Epoch::FAR_FUTURE;
+/// Returns the epochs of the forks in `config/spec` whose names this version doesn't know, earliest first.
+pub fn unknown_forks(config: &Config) -> Result<Vec<Epoch>, SpecProblem> {
+    let mut epochs = Vec::new();
     for key in config.keys() {
         let Some(name) = key.strip_suffix("_FORK_EPOCH") else { continue };
         if ForkName::ALL.iter().all(|known| !known.as_str().eq_ignore_ascii_case(name)) {
-            horizon = horizon.min(required(config, key)?);
+            epochs.push(required(config, key)?);
         }
     }
-    Ok(horizon)
+    epochs.sort_unstable();
+    Ok(epochs)
 }
 
 /// First epoch of a fork in `config/fork_schedule` whose version is missing in `config/spec`.

@@ -7,22 +7,26 @@ use hearth_api::view::OperatorStatus;
 use hearth_types::ForkName;
 
 use super::Operators;
+use crate::state::ChainState;
+
+/// Each one can add a warning, and a beacon node can list any number.
+const MAX_UNKNOWN_FORKS: u8 = 4;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Fork {
     Gloas,
-    /// The first fork that this version of Hearth doesn't know.
-    Unknown,
+    /// A fork that this version of Hearth doesn't know, by its position among those, from 0.
+    Unknown(u8),
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ForkTimes {
     pub(crate) now_ms: u64,
-    /// Estimated first duty of a validator that is funded now.
-    pub(crate) activation_ms: u64,
+    /// Estimated first duty of a validator that is funded now, if there is an estimate.
+    pub(crate) activation_ms: Option<u64>,
     pub(crate) gloas_ms: Option<u64>,
-    /// By this node's beacon nodes.
-    pub(crate) unknown_ms: Option<u64>,
+    /// By this node's beacon nodes, earliest first.
+    pub(crate) unknown_ms: Vec<u64>,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -30,7 +34,8 @@ pub(crate) struct ForkRisk {
     pub(crate) fork: Fork,
     /// Zero once the fork is active.
     pub(crate) starts_in_ms: u64,
-    pub(crate) precedes_activation: bool,
+    /// `None` if the activation can't be estimated.
+    pub(crate) precedes_activation: Option<bool>,
     pub(crate) problem: ForkProblem,
 }
 
@@ -49,32 +54,64 @@ pub(crate) enum ForkProblem {
 }
 
 impl ForkRisk {
-    pub(crate) const fn blocks_first_deposit(&self) -> bool {
-        self.precedes_activation
+    pub(crate) fn blocks_first_deposit(&self) -> bool {
+        self.precedes_activation != Some(false)
             && matches!(self.problem, ForkProblem::UnknownRules | ForkProblem::TooFewOperators(_))
     }
 }
 
 /// `operators`: `None` if this node isn't among them, and so knows none of their versions.
-pub(crate) fn fork_risks(times: ForkTimes, operators: Option<&Operators>) -> Vec<ForkRisk> {
-    let gloas = times.gloas_ms.zip(check_support(Fork::Gloas, operators));
-    let unknown = match times.unknown_ms {
-        Some(from_ms) if from_ms <= times.now_ms => Some((from_ms, ForkProblem::UnknownRules)),
-        Some(from_ms) => check_support(Fork::Unknown, operators).map(|problem| (from_ms, problem)),
-        None => operators.and_then(|operators| check_reported_fork(times, operators)),
-    };
-
+pub(crate) fn fork_risks(times: &ForkTimes, operators: Option<&Operators>) -> Vec<ForkRisk> {
     let mut risks = Vec::new();
-    for (fork, found) in [(Fork::Gloas, gloas), (Fork::Unknown, unknown)] {
-        let Some((from_ms, problem)) = found else { continue };
-        risks.push(ForkRisk {
-            fork,
-            starts_in_ms: from_ms.saturating_sub(times.now_ms),
-            precedes_activation: from_ms <= times.activation_ms,
-            problem,
-        });
+    if let Some(from_ms) = times.gloas_ms {
+        risks.extend(times.check(Fork::Gloas, from_ms, operators));
+    }
+
+    for (position, &from_ms) in (0..MAX_UNKNOWN_FORKS).zip(&times.unknown_ms) {
+        let fork = Fork::Unknown(position);
+        if from_ms <= times.now_ms {
+            risks.push(times.risk(fork, from_ms, ForkProblem::UnknownRules));
+            return risks;
+        }
+        risks.extend(times.check(fork, from_ms, operators));
+    }
+
+    if let Some(operators) = operators {
+        risks.extend(check_reported_forks(times, operators));
     }
     risks
+}
+
+/// Returns the start of each unknown fork. Where the beacon nodes differ, the earlier date counts.
+///
+/// `first_ms`: the first one in the node's view, which can still lack it right after a start.
+pub(crate) fn unknown_fork_starts<'a>(
+    states: impl Iterator<Item = &'a ChainState>,
+    first_ms: Option<u64>,
+) -> Vec<u64> {
+    let mut schedules = vec![Vec::from_iter(first_ms)];
+    for state in states {
+        schedules.push(Vec::from_iter(state.start_ms(state.spec.forks.horizon())));
+        schedules.push(state.limits.unknown_forks.iter().filter_map(|epoch| state.start_ms(*epoch)).collect());
+    }
+
+    let earliest = |position| schedules.iter().filter_map(|starts| starts.get(position)).copied().min();
+    (0..usize::from(MAX_UNKNOWN_FORKS)).map_while(earliest).collect()
+}
+
+impl ForkTimes {
+    fn check(&self, fork: Fork, from_ms: u64, operators: Option<&Operators>) -> Option<ForkRisk> {
+        Some(self.risk(fork, from_ms, check_support(fork, operators)?))
+    }
+
+    fn risk(&self, fork: Fork, from_ms: u64, problem: ForkProblem) -> ForkRisk {
+        ForkRisk {
+            fork,
+            starts_in_ms: from_ms.saturating_sub(self.now_ms),
+            precedes_activation: self.activation_ms.map(|activation_ms| from_ms <= activation_ms),
+            problem,
+        }
+    }
 }
 
 fn check_support(fork: Fork, operators: Option<&Operators>) -> Option<ForkProblem> {
@@ -107,26 +144,40 @@ fn supports(seat: &OperatorStatus, fork: Fork, operators: &Operators) -> Option<
     match fork {
         Fork::Gloas if operators.other_blocks.contains(&seat.number) => Some(true),
         Fork::Gloas => Some(latest? >= ForkName::Gloas.number()),
-        Fork::Unknown => Some(latest? > ForkName::LATEST.number()),
+        Fork::Unknown(position) => Some(latest? > ForkName::LATEST.number().saturating_add(position.into())),
     }
 }
 
-/// Checks a fork that the beacon nodes of other operators have scheduled, and this node's haven't.
-fn check_reported_fork(times: ForkTimes, operators: &Operators) -> Option<(u64, ForkProblem)> {
-    let peers = || operators.seats.iter().filter(|seat| !seat.me);
-    let date_of = |seat: &OperatorStatus| seat.condition.as_ref()?.newest_fork_ms;
-    let reporters = |from_ms| Vec::from_iter(peers().filter(|seat| date_of(seat) == Some(from_ms)));
-
-    let later = peers().filter_map(date_of).filter(|from_ms| *from_ms > times.gloas_ms.unwrap_or(times.now_ms));
-    let from_ms = later.max_by_key(|from_ms| reporters(*from_ms).len())?;
-    let reporters = reporters(from_ms);
-
-    // Until Gloas is active, the report may be about a new date for it.
-    let follows_gloas = times.gloas_ms.is_some_and(|gloas_ms| gloas_ms <= times.now_ms);
-    if !follows_gloas || !includes_honest(reporters.len(), operators.seats.len()) {
-        return Some((from_ms, ForkProblem::DateUnconfirmed(names(&reporters))));
+/// Checks the forks that the beacon nodes of other operators have scheduled, and this node's haven't.
+fn check_reported_forks(times: &ForkTimes, operators: &Operators) -> Vec<ForkRisk> {
+    let mut reporters = Vec::new();
+    let mut dates = Vec::new();
+    for seat in operators.seats.iter().filter(|seat| !seat.me) {
+        let Some(from_ms) = seat.condition.as_ref().and_then(|it| it.newest_fork_ms) else { continue };
+        if from_ms > times.gloas_ms.unwrap_or(times.now_ms) && !times.unknown_ms.contains(&from_ms) {
+            reporters.push(seat);
+            dates.push(from_ms);
+        }
     }
-    Some((from_ms, check_support(Fork::Unknown, Some(operators))?))
+    dates.sort_unstable();
+
+    let Some(&earliest_ms) = dates.first() else { return Vec::new() };
+    let fork = Fork::Unknown(0);
+    let mut risks = vec![times.risk(fork, earliest_ms, ForkProblem::DateUnconfirmed(names(&reporters)))];
+
+    // Until Gloas is active, the reports may be about a new date for it.
+    if times.gloas_ms.is_none_or(|gloas_ms| gloas_ms > times.now_ms) {
+        return risks;
+    }
+
+    // The dates needn't match: at least one honest operator expects a fork by this one.
+    let confirmed = (1..).zip(dates).find(|(count, _)| includes_honest(*count, operators.seats.len()));
+    if let Some((_, from_ms)) = confirmed
+        && times.unknown_ms.iter().all(|own_ms| from_ms < *own_ms)
+    {
+        risks.extend(times.check(fork, from_ms, Some(operators)));
+    }
+    risks
 }
 
 fn names(seats: &[&OperatorStatus]) -> Vec<String> {

@@ -23,13 +23,14 @@ impl fmt::Display for Concern {
 fn describe_fork_risk(risk: &ForkRisk) -> String {
     let fork = match risk.fork {
         Fork::Gloas => text!("payment.fork.gloas"),
-        Fork::Unknown => text!("payment.fork.unknown"),
+        Fork::Unknown(_) => text!("payment.fork.unknown"),
     };
     let wait = about(risk.starts_in_ms);
-    let schedule = match risk.starts_in_ms {
-        0 => text!("payment.fork.active", fork),
-        _ if risk.precedes_activation => text!("payment.fork.beforeActivation", fork, wait),
-        _ => text!("payment.fork.later", fork, wait),
+    let schedule = match risk.precedes_activation {
+        _ if risk.starts_in_ms == 0 => text!("payment.fork.active", fork),
+        Some(true) => text!("payment.fork.beforeActivation", fork, wait),
+        Some(false) => text!("payment.fork.later", fork, wait),
+        None => text!("payment.fork.activationUnknown", fork, wait),
     };
 
     match &risk.problem {

@@ -10,15 +10,21 @@ use crate::state::ChainState;
 const FINALITY_EPOCHS: u64 = 3;
 
 /// Estimates the first duty of the last validator in a deposit, if its whole stake follows without delay.
-pub(crate) fn estimate_activation_ms(due: &Due, state: &ChainState) -> u64 {
+///
+/// Returns `None` if it could take any time.
+pub(crate) fn estimate_activation_ms(due: &Due, state: &ChainState) -> Option<u64> {
+    // The chain neither processes new deposits nor activates validators until it finalizes again.
+    if !state.finalizes() {
+        return None;
+    }
+
     // Without the size of the chain, assume the slowest queue.
-    let pace = state.size.map(|(_, pace)| pace).or_else(|| QueuePace::of(&Config::new(), 0).ok());
-    let Some(pace) = pace else { return u64::MAX };
+    let pace = state.size.map(|(_, pace)| pace).or_else(|| QueuePace::of(&Config::new(), 0).ok())?;
 
     let least = Gwei::new(state.limits.min_balance);
     let own = due.batch.iter().flat_map(|batch| vec![batch.signed.max(least); batch.validators.len()]);
     let queued = pace.epochs_for(state.deposits.amounts.iter().copied().chain(own));
 
     let processed = state.epoch().saturating_add(queued.max(FINALITY_EPOCHS)).saturating_add(FINALITY_EPOCHS);
-    state.start_ms(pace.first_duty(processed.next(), processed)).unwrap_or(u64::MAX)
+    state.start_ms(pace.first_duty(processed.next(), processed))
 }

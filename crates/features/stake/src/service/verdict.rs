@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::{Clusters, Host, StakeService};
 use crate::book::Book;
-use crate::concern::{Concern, ForkTimes, fork_risks};
+use crate::concern::{Concern, ForkTimes, fork_risks, unknown_fork_starts};
 use crate::deposit::{
     Due, Finding, PaymentVerdict, by_all, check_terms, compare_status, estimate_activation_ms, next_of_plan,
     top_up,
@@ -185,7 +185,7 @@ impl<H: Host> StakeService<H> {
         };
         let operators = cluster.and_then(|id| self.host.operators(id));
 
-        let risks = fork_risks(self.fork_times(source, due, states), operators.as_ref());
+        let risks = fork_risks(&self.fork_times(source, due, states), operators.as_ref());
         let mut concerns = Vec::from_iter(risks.into_iter().map(Concern::Fork));
 
         // For other clusters, the app and the command line enforce the checklist.
@@ -201,21 +201,18 @@ impl<H: Host> StakeService<H> {
     fn fork_times(&self, source: &Source, due: &Due, states: &[Result<ChainState, Refusal>]) -> ForkTimes {
         let facts = self.host.facts();
         let now_ms = clock::now().get();
-
-        // Right after a start, the node's view can still lack the fork.
-        let horizons = states.iter().flatten().filter_map(|state| state.start_ms(state.spec.forks.horizon()));
-        let unknown_ms = horizons.chain(facts.unknown_fork_ms).min();
+        let unknown_ms = unknown_fork_starts(states.iter().flatten(), facts.unknown_fork_ms);
 
         // The owner of a running validator can see whether it has survived Gloas.
         if matches!(source, Source::TopUp(..)) {
             let gloas_ms = facts.gloas_ms.filter(|gloas_ms| *gloas_ms > now_ms);
-            return ForkTimes { now_ms, activation_ms: now_ms, gloas_ms, unknown_ms };
+            return ForkTimes { now_ms, activation_ms: Some(now_ms), gloas_ms, unknown_ms };
         }
 
-        let activations = states.iter().flatten().map(|state| estimate_activation_ms(due, state));
+        let mut activations = states.iter().flatten().map(|state| estimate_activation_ms(due, state));
         ForkTimes {
             now_ms,
-            activation_ms: activations.fold(now_ms, u64::max),
+            activation_ms: activations.try_fold(now_ms, |latest, next| Some(latest.max(next?))),
             gloas_ms: facts.gloas_ms,
             unknown_ms,
         }

@@ -7,7 +7,7 @@ use hearth_api::view::OperatorStatus;
 use hearth_types::ForkName;
 
 use super::*;
-use crate::concern::{Concern, ForkRisk, ForkTimes, Operators, fork_risks};
+use crate::concern::{Concern, ForkRisk, ForkTimes, Operators, fork_risks, unknown_fork_starts};
 
 const ACTIVE: Option<u64> = Some(100);
 const BEFORE_ACTIVATION: Option<u64> = Some(200);
@@ -46,9 +46,19 @@ fn first_deposit_is_refused_only_if_too_few_operators_survive_until_activation()
         ("RHH", ACTIVE, None, "warn"),
         ("RRH", ACTIVE, None, "refuse"),
         ("RRR", None, None, "warn"),
+        // No later date hides an earlier one.
+        ("RRH", ACTIVE, AFTER_ACTIVATION, "refuse"),
+        ("RRLLL", ACTIVE, None, "refuse"),
+        ("ERL", ACTIVE, None, "refuse"),
+        ("RLL", ACTIVE, None, "warn"),
     ] {
-        let times = ForkTimes { now_ms: 100, activation_ms: 200, gloas_ms, unknown_ms };
-        let risks = fork_risks(times, operators(peers).as_ref());
+        let times = ForkTimes {
+            now_ms: 100,
+            activation_ms: Some(200),
+            gloas_ms,
+            unknown_ms: Vec::from_iter(unknown_ms),
+        };
+        let risks = fork_risks(&times, operators(peers).as_ref());
         let case = format!("{peers} {times:?}");
         assert_eq!(outcome(&risks, true, &[]), expected, "{case}");
         assert_eq!(outcome(&risks, true, &[DepositCheck::Checklist]), expected, "{case}");
@@ -63,7 +73,7 @@ fn first_deposit_is_refused_only_if_too_few_operators_survive_until_activation()
 fn activation_waits_for_the_deposit_queue_even_if_its_speed_is_unknown() {
     let due = due(&[Answer::Nothing], &Book::default()).unwrap();
     let epochs = |state: &ChainState| {
-        (estimate_activation_ms(&due, state) - state.start_ms(NOW).unwrap()) / state.epoch_ms()
+        (estimate_activation_ms(&due, state).unwrap() - state.start_ms(NOW).unwrap()) / state.epoch_ms()
     };
 
     let mut state = hoodi();
@@ -72,6 +82,34 @@ fn activation_waits_for_the_deposit_queue_even_if_its_speed_is_unknown() {
     assert_eq!(epochs(&state), 111);
     state.size = None;
     assert_eq!(epochs(&state), 211);
+}
+
+#[test]
+fn any_scheduled_fork_may_precede_the_activation_while_finality_stalls() {
+    let mut state = hoodi();
+    state.finalized = state.spec.first_slot(NOW.saturating_sub(5));
+    let activation_ms = estimate_activation_ms(&due(&[Answer::Nothing], &Book::default()).unwrap(), &state);
+
+    let times = ForkTimes { now_ms: 100, activation_ms, gloas_ms: ACTIVE, unknown_ms: vec![u64::MAX] };
+    for (peers, expected) in [("HHH", "refuse"), ("NNN", "pay")] {
+        assert_eq!(outcome(&fork_risks(&times, operators(peers).as_ref()), true, &[]), expected, "{peers}");
+    }
+}
+
+#[test]
+fn operators_must_also_support_the_second_unknown_fork() {
+    let start = |epochs| hoodi().start_ms(NOW.saturating_add(epochs));
+    let states = [[10, u64::MAX], [11, 20]].map(|epochs| {
+        let mut state = hoodi();
+        state.limits.unknown_forks = epochs.map(|epochs| NOW.saturating_add(epochs)).into();
+        state
+    });
+
+    for (activation, expected) in [(19, "warn"), (20, "refuse")] {
+        let unknown_ms = unknown_fork_starts(states.iter(), start(10));
+        let times = ForkTimes { now_ms: 100, activation_ms: start(activation), gloas_ms: ACTIVE, unknown_ms };
+        assert_eq!(outcome(&fork_risks(&times, operators("NNN").as_ref()), true, &[]), expected);
+    }
 }
 
 #[test]
@@ -112,7 +150,7 @@ fn validator_that_all_beacon_nodes_have_shown_never_needs_a_first_deposit_again(
 }
 
 /// This node and its peers, of which three are needed. `H`: this Hearth. `R`: the same, and it reports a fork before
-/// the activation. `N`: a newer Hearth. `1`, `2`: Charon. `?`: unknown.
+/// the activation. `E`, `L`: an earlier or a later date. `N`: a newer Hearth. `1`, `2`: Charon. `?`: unknown.
 fn operators(peers: &str) -> Option<Operators> {
     if peers.is_empty() {
         return None;
@@ -122,12 +160,17 @@ fn operators(peers: &str) -> Option<Operators> {
     let mut other_blocks = Vec::new();
     for (number, kind) in (2..).zip(peers.chars()) {
         let latest_fork = match kind {
-            'H' | 'R' => Some(ForkName::LATEST.number()),
+            'H' | 'R' | 'E' | 'L' => Some(ForkName::LATEST.number()),
             'N' => Some(ForkName::LATEST.number() + 1),
             '1' => Some(ForkName::Fulu.number()),
             _ => None,
         };
-        let newest_fork_ms = if kind == 'R' { BEFORE_ACTIVATION } else { ACTIVE };
+        let newest_fork_ms = match kind {
+            'E' => Some(150),
+            'R' => BEFORE_ACTIVATION,
+            'L' => AFTER_ACTIVATION,
+            _ => ACTIVE,
+        };
         let condition = Some(NodeCondition { newest_fork_ms, ..NodeCondition::default() });
         seats.push(OperatorStatus { number, latest_fork, condition, ..OperatorStatus::default() });
         if kind == '2' {
