@@ -6,12 +6,14 @@
 //!         validator   reads the stake from all beacon nodes
 //!         folder      the plan and the state in a cluster's folder
 //! pure    session     that state with the last reading
+//!         exit_check  whether the beacon chain would accept a forced exit
 //!         view        members, proposals and offers
 //!         summary     the next step, in sentences
 //!         sheet       the explanation of an action, and its form for a wallet
 //! ```
 
 mod blocks;
+pub(crate) mod exit_check;
 pub(crate) mod folder;
 pub(crate) mod safe;
 pub(crate) mod session;

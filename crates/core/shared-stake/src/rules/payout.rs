@@ -20,8 +20,7 @@ impl Rules<'_> {
         }
 
         // A node that has lost its history must still pay out when no beacon node shows the validator.
-        let may_have_deposited = self.settled.deposited > Wei::from_gwei(FIRST_DEPOSIT)
-            || (self.settled.has_blind_spot && self.reading.nonce() >= 2);
+        let may_have_deposited = self.may_have_deposited();
         match self.stake {
             Stake::Unknown if may_have_deposited => Ok(Some(Doubt::History)),
             Stake::Unknown => Err(Refusal::StakeUnknown),
@@ -30,6 +29,12 @@ impl Rules<'_> {
             }
             _ => Err(Refusal::StakeIncomplete),
         }
+    }
+
+    /// Whether the Safe may have made both deposits, as far as this node knows its history.
+    pub(super) fn may_have_deposited(&self) -> bool {
+        self.settled.deposited > Wei::from_gwei(FIRST_DEPOSIT)
+            || (self.settled.has_blind_spot && self.reading.nonce() >= 2)
     }
 
     /// The amount that a new payout divides.

@@ -145,7 +145,11 @@ impl Rules<'_> {
     /// One failing beacon node must not prevent an exit.
     fn check_exit(&self) -> Result<(), Refusal> {
         match self.stake {
-            Stake::Unknown => require(self.seems_complete, Refusal::StakeUnknown),
+            Stake::Unknown => require(self.seems_complete || self.may_have_deposited(), Refusal::StakeUnknown),
+            // No beacon node shows a trace of the Safe's deposit, so a fork may have removed the key.
+            Stake::Incomplete { deposited, is_settling: false, .. } if deposited.get() == 0 => {
+                require(!self.settled.deposited.is_zero() || self.may_have_deposited(), Refusal::NotActive)
+            }
             stake => require(matches!(stake, Stake::Complete { life: Life::Active, .. }), Refusal::NotActive),
         }
     }

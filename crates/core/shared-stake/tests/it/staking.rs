@@ -162,6 +162,7 @@ fn node_without_history_and_validator_pays_out_once_its_member_has_checked() {
         world.nodes[0].pruned = world.chain.finalized + 1;
         world.nodes[0].false_stake = Some(stake);
         assert_eq!(world.propose(&PAYOUT).unwrap().doubt, Some(Doubt::History));
+        assert!(world.propose(&EXIT).is_ok());
         world.run(&PAYOUT);
         assert_eq!(world.received(), [800, 400, 300, 100]);
     }

@@ -92,10 +92,12 @@ impl<H: Host> StakeService<H> {
             .as_ref()
             .zip(key)
             .is_some_and(|(book, key)| states.iter().flatten().any(|state| book.has_vanished(key, state)));
-        let outcome = match by_all(&states, kind, check) {
-            Err(_) if has_vanished => Err(Refusal::ValidatorVanished),
-            outcome => outcome,
-        };
+        let outcome = by_all(&states, kind, check).map_err(|refusal| {
+            // A beacon node that has the validator knows more than one that lacks it.
+            let mut informed = states.iter().flatten().filter(|state| state.named(validator).is_some());
+            let fallback = if has_vanished { Refusal::ValidatorVanished } else { refusal };
+            informed.find_map(|state| check(state).err()).unwrap_or(fallback)
+        });
         let (checked, state, doubt) = match outcome {
             Ok((checked, state)) => (checked, Some(state), None),
             Err(refusal) if is_exit && (has_vanished || !all_refuse(&states, check)) => {

@@ -87,6 +87,7 @@ struct SlowHost {
     me: u8,
     notes: Arc<std::sync::Mutex<BTreeMap<u8, Vec<u8>>>>,
     left: Vec<StakeFolder>,
+    shows_shortfall: Notify,
     unknown_fork_ms: Option<u64>,
     /// Whether its backup is untested, and the operators are offline.
     has_open_checklist: bool,
@@ -123,7 +124,11 @@ impl Host for SlowHost {
 
     fn show(&self, _stake: StakeView) {}
 
-    fn show_shared(&self, _cluster: ClusterId, _shared: SharedStakeView) {}
+    fn show_shared(&self, _cluster: ClusterId, shared: SharedStakeView) {
+        if shared.shortfall.is_some() {
+            self.shows_shortfall.notify_one();
+        }
+    }
 
     fn shared_notes(&self, _cluster: ClusterId) -> Vec<(u8, Vec<u8>)> {
         self.notes.lock().unwrap().clone().into_iter().collect()

@@ -26,7 +26,11 @@ fn recover(digest: &[u8; 32], signature: &[u8; 65]) -> Option<ExecutionAddress> 
 impl StakeFolder {
     /// Either file shows it, also a damaged one.
     pub(crate) fn is_shared(&self) -> bool {
-        StoredPlan::is_in(&self.path) || self.state_file().path().symlink_metadata().is_ok()
+        StoredPlan::is_in(&self.path) || self.has_state()
+    }
+
+    pub(crate) fn has_state(&self) -> bool {
+        self.state_file().path().symlink_metadata().is_ok()
     }
 
     pub(crate) fn state_file(&self) -> StateFile<Stored> {

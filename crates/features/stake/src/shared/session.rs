@@ -11,6 +11,7 @@ use hearth_text::text;
 use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
+use super::exit_check::ExitCheck;
 use super::safe::SafeRead;
 use crate::refusal::{Refusal, require};
 
@@ -66,15 +67,22 @@ pub(crate) struct Session {
     pub(crate) reading: Option<Reading>,
     /// Reason why the last read has failed.
     pub(crate) failure: Option<Refusal>,
-    /// Reason why the beacon chain would ignore a forced exit.
-    pub(crate) against_exit: Option<Refusal>,
+    pub(crate) exit: ExitCheck,
     /// Proposals as the member has read them. Rewards that arrive before the confirmation change none.
     shown: Vec<(SharedAction, Review)>,
 }
 
 impl Session {
     pub(super) const fn new(cluster: Cluster, deposits: StakePlan, stored: Stored) -> Self {
-        Self { cluster, deposits, stored, reading: None, failure: None, against_exit: None, shown: Vec::new() }
+        Self {
+            cluster,
+            deposits,
+            stored,
+            reading: None,
+            failure: None,
+            exit: ExitCheck::Unconfirmed(None),
+            shown: Vec::new(),
+        }
     }
 
     pub(crate) const fn state(&self) -> &SharedStake {
@@ -98,7 +106,10 @@ impl Session {
     pub(crate) fn allowed(&self, review: Result<Review, Rule>) -> Result<Review, Refusal> {
         match (&self.failure, review) {
             (None | Some(Refusal::EventsUnread(_)), Ok(exit @ Review { kind: Kind::ForceExit, .. })) => {
-                self.against_exit.clone().map_or(Ok(exit), Err)
+                match &self.exit {
+                    ExitCheck::Refused(refusal) => Err(refusal.clone()),
+                    ExitCheck::Accepted | ExitCheck::Unconfirmed(_) => Ok(exit),
+                }
             }
             // Money can leave without the logs. A deposit or an assignment depends on who has paid.
             (Some(Refusal::EventsUnread(_)), Ok(review))

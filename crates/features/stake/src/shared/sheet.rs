@@ -9,6 +9,7 @@ use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 use sha2::{Digest, Sha256};
 
+use super::exit_check::ExitCheck;
 use super::session::Session;
 use super::view::called;
 use crate::deposit::abbreviated;
@@ -180,6 +181,12 @@ impl Sheets<'_> {
     fn proposal(&self, review: &Review) -> PrepareSharedReply {
         let action = &review.proposal.action;
         let mut warnings = Vec::from_iter(review.warnings.iter().map(ToString::to_string));
+        if review.kind == Kind::ForceExit
+            && let ExitCheck::Unconfirmed(reason) = &self.session.exit
+        {
+            warnings.push(text!("shared.caution.exitUnconfirmed"));
+            warnings.extend(reason.as_ref().map(ToString::to_string));
+        }
         if matches!(action, Action::Deposit { amount } if *amount == FIRST_DEPOSIT) {
             warnings.push(text!("stake.warning.izar"));
         }

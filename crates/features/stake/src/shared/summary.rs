@@ -2,7 +2,7 @@
 
 use hearth_api::alerts::Severity;
 use hearth_api::shared_stake::{SharedKind, SharedMember, SharedObstacleKind, SharedStakeView, SharedStep};
-use hearth_shared_stake::{Life, MAX_MEMBERS, Stake};
+use hearth_shared_stake::{DUST, Life, MAX_MEMBERS, Stake};
 use hearth_text::{listed, text};
 use hearth_types::Wei;
 
@@ -66,8 +66,31 @@ pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>, due: Option<
             text!("shared.summary.claim", amount = view.unknown_origin_wei.unwrap_or_default().format_eth()),
             text!("shared.detail.claim"),
         ),
-        None => of_step(view, stake, due),
+        None => summarize_overpayment(view).unwrap_or_else(|| of_step(view, stake, due)),
     }
+}
+
+/// A refund can wait, so a step that moves the stake on comes first.
+fn summarize_overpayment(view: &SharedStakeView) -> Option<Summary> {
+    let has_other_step = match view.step {
+        SharedStep::Trial | SharedStep::Create => true,
+        SharedStep::Pay | SharedStep::Deposit => {
+            view.payment.is_some() || view.allows(SharedKind::Pay) || view.allows(SharedKind::Deposit)
+        }
+        SharedStep::Staking => false,
+        SharedStep::Exited => view.allows(SharedKind::Payout),
+    };
+    if has_other_step || !view.allows(SharedKind::RefundExcess) {
+        return None;
+    }
+
+    let has_overpaid = |member: &SharedMember| member.overpaid_wei >= Some(DUST);
+    let amounts = view.members.iter().filter(|member| has_overpaid(member)).filter_map(|it| it.overpaid_wei);
+    let amount = amounts.reduce(Wei::saturating_add)?.format_eth();
+    Some(Summary::new(
+        text!("shared.summary.overpaid", amount),
+        text!("shared.detail.overpaid", names = names(view, has_overpaid)),
+    ))
 }
 
 pub(super) fn of_obstacle(kind: SharedObstacleKind) -> Summary {

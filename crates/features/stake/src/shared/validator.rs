@@ -9,11 +9,9 @@ use hearth_cluster::Deposit;
 use hearth_shared_stake::{BeaconReading, Life, QueuedDeposit, Stake, ValidatorState};
 use hearth_types::{Epoch, ExecutionAddress, Slot, ValidatorPubkey};
 
+use super::exit_check::ExitCheck;
 use crate::read::{FollowedQueues, QueueRead, Wanted, of_each};
-use crate::refusal::Refusal;
-use crate::rules::accepts;
 use crate::state::ChainState;
-use crate::transaction::Action;
 
 /// How long a command waits for the beacon nodes once the Safe has deposited the whole stake.
 pub(crate) const BEACON_WAIT: Duration = Duration::from_secs(4);
@@ -39,12 +37,11 @@ pub(crate) enum SafeDeposits {
 
 pub(crate) struct ValidatorReading {
     pub(crate) stake: Stake,
-    /// Reason why the chain would ignore a forced exit, if all beacon nodes show one.
-    pub(crate) against_exit: Option<Refusal>,
+    pub(crate) exit: ExitCheck,
 }
 
 impl ValidatorReading {
-    pub(crate) const UNKNOWN: Self = Self { stake: Stake::Unknown, against_exit: None };
+    pub(crate) const UNKNOWN: Self = Self { stake: Stake::Unknown, exit: ExitCheck::Unconfirmed(None) };
 }
 
 #[derive(Default)]
@@ -72,21 +69,21 @@ impl ValidatorReader {
         deposits: SafeDeposits,
     ) -> ValidatorReading {
         let responses = read_each(beacons, key, None).await;
+        let exit = ExitCheck::from_responses(&responses, key);
         let have_all_responded = responses.iter().all(Option::is_some);
         let states = Vec::from_iter(responses.into_iter().flatten());
         if !have_all_responded {
             let stake =
                 if deposits == SafeDeposits::Whole { agreed(&states, key, safe) } else { Stake::Unknown };
-            return ValidatorReading { stake, against_exit: None };
+            return ValidatorReading { stake, exit };
         }
 
         let freshness = if deposits == SafeDeposits::Whole { Freshness::Watch } else { freshness };
-        let against_exit = against_exit(&states, key);
 
         let validators = validators_in(&states, key);
         if validators.iter().all(|it| it.is_some_and(|it| it.life > Life::Waiting)) {
             *self = Self::default();
-            return ValidatorReading { stake: agreed(&states, key, safe), against_exit };
+            return ValidatorReading { stake: agreed(&states, key, safe), exit };
         }
         let stake = match &self.last {
             Some(last)
@@ -98,7 +95,7 @@ impl ValidatorReader {
             }
             _ => self.read_queue(beacons, (key, safe), freshness, states).await,
         };
-        ValidatorReading { stake, against_exit }
+        ValidatorReading { stake, exit }
     }
 
     /// A deposit that leaves the queue during a read would count twice, so the read is then repeated.
@@ -143,11 +140,6 @@ impl QueuedStake {
             _ => is_recent && states.iter().map(|state| &state.finalized).eq(&self.finalized),
         }
     }
-}
-
-fn against_exit(states: &[ChainState], key: ValidatorPubkey) -> Option<Refusal> {
-    let ignored = |state| accepts(state, key, Action::ForceExit).err().map(|it| Refusal::by_rule(it, state));
-    states.iter().map(ignored).reduce(Option::and).flatten()
 }
 
 /// `None` stands for a beacon node that has failed.

@@ -80,7 +80,11 @@ impl Runner for ObolRunner {
         view: Watcher,
         stop: CancellationToken,
     ) -> BoxFuture<'_, ()> {
-        Box::pin(self.cluster.stand_by(events, view, stop))
+        Box::pin(async move {
+            let peers = Box::pin(self.cluster.stand_by(events, view, stop.clone()));
+            let safe = Box::pin(self.stake.watch_shared_in_standby(self.cluster.id()));
+            tokio::join!(peers, stop.run_until_cancelled(safe));
+        })
     }
 
     fn start(

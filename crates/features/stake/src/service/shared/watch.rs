@@ -17,6 +17,8 @@ use crate::shared::validator::{BEACON_WAIT, Freshness, SafeDeposits, ValidatorRe
 
 /// Time for which a command waits for a read that it can do without.
 const PATIENCE: Duration = Duration::from_secs(8);
+/// The pause between reads while no beacon node has reported the length of an epoch.
+const STANDBY_PAUSE: Duration = Duration::from_secs(300);
 
 #[derive(Default)]
 pub(super) struct Reads {
@@ -37,10 +39,7 @@ impl<H: Host> StakeService<H> {
         let epoch = spec.slots_per_epoch();
         let mut before = self.shared_view(&shared).await;
         loop {
-            if let Ok(session) = self.session(&shared).await {
-                let validator = self.read_validator(&shared, &session, Freshness::Watch).await;
-                let _shown = self.refresh_safe(&shared, validator, Freshness::Watch).await;
-            }
+            self.poll_shared(&shared).await;
             let view = self.shared_view(&shared).await;
             let is_moving = expects_change(&view) || view.balance_wei != before.balance_wei;
             let pause = if is_moving { SOON_SLOTS.min(epoch) } else { epoch };
@@ -49,6 +48,24 @@ impl<H: Host> StakeService<H> {
             sleep(slots(1)).await;
             let _due = timeout(slots(pause.saturating_sub(1)), shared.wake.notified()).await;
         }
+    }
+
+    /// Watches the Safe of a cluster that still waits for a beacon node, until it is dropped.
+    pub async fn watch_shared_in_standby(&self, id: ClusterId) {
+        let Some(shared) = self.shared.get(id) else { return };
+        loop {
+            // A new member's clients are still syncing, which needs no alert about an unreadable Safe.
+            if shared.folder.has_state() && self.shared_view(&shared).await.step > SharedStep::Trial {
+                self.poll_shared(&shared).await;
+            }
+            sleep(STANDBY_PAUSE).await;
+        }
+    }
+
+    async fn poll_shared(&self, shared: &Shared) {
+        let Ok(session) = self.session(shared).await else { return };
+        let validator = self.read_validator(shared, &session, Freshness::Watch).await;
+        let _shown = self.refresh_safe(shared, validator, Freshness::Watch).await;
     }
 
     /// Has the watch take new notes, or a new plan.
@@ -86,7 +103,7 @@ impl<H: Host> StakeService<H> {
     async fn refresh_safe(
         &self,
         shared: &Shared,
-        ValidatorReading { stake, against_exit }: ValidatorReading,
+        ValidatorReading { stake, exit }: ValidatorReading,
         freshness: Freshness,
     ) -> Result<(Session, SafeReader), Refusal> {
         Box::pin(async {
@@ -98,7 +115,7 @@ impl<H: Host> StakeService<H> {
 
             let reading = read.as_ref().map(|(reading, _)| reading.clone()).map_err(Clone::clone);
             let observe = |session: &mut Session| {
-                session.against_exit = against_exit;
+                session.exit = exit;
                 session.observe(reading)
             };
             self.update(shared, observe).await?;
@@ -160,8 +177,9 @@ impl<H: Host> StakeService<H> {
             return Ok(validator);
         }
 
-        let stake = self.session(shared).await?.reading.map_or(Stake::Unknown, |last| last.stake);
-        Ok(ValidatorReading { stake, against_exit: None })
+        let Session { reading, exit, .. } = self.session(shared).await?;
+        let stake = reading.map_or(Stake::Unknown, |last| last.stake);
+        Ok(ValidatorReading { stake, exit: exit.into_stale() })
     }
 
     async fn read_validator(

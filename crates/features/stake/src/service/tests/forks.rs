@@ -1,18 +1,25 @@
 //! The checks that a payer can override, and the way out after an unknown fork.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use hearth_api::commands::StakeCommands;
 use hearth_api::deposit::DepositCheck::{Checklist, Fork};
 use hearth_api::shared_stake::SharedAction::{Execute, Pay, Propose, Sign};
 use hearth_api::shared_stake::{PrepareSharedRequest, SharedAction, SharedIntent};
+use hearth_sim::requests::Constants;
 use hearth_types::{Epoch, ForkSchedule};
 
+use super::faulty_client::{hanging, skip_wait};
 use super::members::{Members, Node};
+use super::shared_payouts::{beacon_node_without_validator, connect, restart_with};
 use super::*;
 use crate::deposit::PaymentVerdict;
 use crate::refusal::Refusal;
 use crate::service::verdict::Source;
+use crate::shared::validator::BEACON_WAIT;
 
 const DEPOSIT: SharedAction = Propose { proposal: SharedIntent::Deposit };
+const EXIT: SharedAction = Propose { proposal: SharedIntent::ForceExit };
 
 // Shows: shared-deposit-checklist
 #[tokio::test]
@@ -93,6 +100,60 @@ async fn committee_gets_no_deposit_for_a_vanished_validator_after_a_restart() {
     let exit = PrepareStakeRequest::new(StakeKind::ForceExit, &all.cluster.validator.to_string(), None);
     let warnings = Box::pin(service.prepare(exit)).await.unwrap().warnings;
     assert!(warnings.contains(&Refusal::ValidatorVanished.to_string()), "{warnings:?}");
+}
+
+// Shows: exit-after-unknown-fork
+#[tokio::test]
+async fn safe_forces_the_exit_of_a_validator_that_is_not_found_by_its_key() {
+    let mut all = Members::deposited().await;
+    assert!(!explain(&all.nodes[0], &EXIT, &[]).await.unwrap().contains("can't confirm"));
+
+    let server = beacon_node_without_validator(&all).await;
+    restart_with(&mut all, Some(&connect(&[server.url()]).await));
+    all.nodes[1].restore();
+    assert!(explain(&all.nodes[0], &EXIT, &[]).await.unwrap().contains("can't confirm"));
+
+    all.execute(SharedIntent::ForceExit).await;
+    all.advance(20);
+    assert!(all.chain.balance_of(all.cluster.plan.safe()) > 31 * u128::from(ETH) * 1_000_000_000);
+}
+
+#[tokio::test]
+async fn beacon_node_without_the_key_does_not_hide_the_reason_against_an_exit() {
+    let mut all = Members::exited().await;
+    let exit = PrepareStakeRequest::new(StakeKind::ForceExit, &all.cluster.validator.to_string(), None);
+    let service = &all.nodes[0].service;
+    let source = Source::Cluster(all.cluster.id, all.cluster.stake.clone());
+    service.remember_funded(&Box::pin(service.states(&source)).await).await;
+    let reason = Box::pin(service.prepare(exit.clone())).await.unwrap_err().remedy;
+
+    let lacking = beacon_node_without_validator(&all).await;
+    let beacons = connect(&[lacking.url(), all.server.url()]).await;
+    restart_with(&mut all, Some(&beacons));
+
+    let node = &all.nodes[0];
+    let warnings = Box::pin(node.service.prepare(exit)).await.unwrap().warnings;
+    assert!(warnings.contains(&reason), "{warnings:?}");
+    assert!(explain(node, &EXIT, &[]).await.unwrap().contains(&reason));
+}
+
+#[tokio::test]
+async fn slow_beacon_node_leaves_its_last_reason_against_an_exit_as_a_warning() {
+    static IS_SLOW: AtomicBool = AtomicBool::new(false);
+    let mut all = Members::deposited().await;
+    all.chain.balances().set_constants(Constants { shard_committee_period: 256, ..Constants::default() });
+
+    let hangs = |request: &serde_json::Value| {
+        IS_SLOW.load(Ordering::Relaxed) && request.to_string().contains("finalized")
+    };
+    let (url, is_hanging) = hanging(&all.server.url(), hangs).await;
+    restart_with(&mut all, Some(&connect(&[url]).await));
+    let node = &all.nodes[0];
+    let reason = node.explain(EXIT).await.unwrap_err();
+
+    IS_SLOW.store(true, Ordering::Relaxed);
+    let (warnings, ()) = tokio::join!(explain(node, &EXIT, &[]), skip_wait(&is_hanging, BEACON_WAIT));
+    assert!(warnings.unwrap().contains(&reason));
 }
 
 /// Returns the warnings, or the check that the refusal offers to override.

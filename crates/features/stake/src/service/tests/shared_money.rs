@@ -117,6 +117,32 @@ async fn unreadable_theft_is_unverified_and_never_called_a_payout() {
     }
 }
 
+#[tokio::test]
+async fn node_that_waits_for_a_beacon_node_notices_a_theft() {
+    let mut all = Members::exited().await;
+    steal_everything(&all);
+
+    let node = &mut all.nodes[3];
+    node.service.host.beacons = None;
+    node.service.host.shows_shortfall = Notify::new();
+    node.restart();
+    tokio::select! {
+        () = Box::pin(node.service.watch_shared_in_standby(node.id)) => unreachable!("the watch never ends"),
+        () = node.service.host.shows_shortfall.notified() => {}
+    }
+}
+
+#[tokio::test]
+async fn summary_names_an_overpayment_until_it_is_refunded() {
+    let all = Members::deposited().await;
+    transfer(&all.chain, all.nodes[1].wallet, all.cluster.plan.safe(), Wei::from_eth(2));
+    all.finalize();
+    assert_eq!(all.nodes[0].view().await.headline, Some(text!("shared.summary.overpaid", amount = "2 ETH")));
+
+    all.execute(SharedIntent::Refund { only_excess: true, assignment: Vec::new(), reserved: Vec::new() }).await;
+    assert_eq!(all.nodes[0].view().await.headline, Some(text!("shared.summary.staking")));
+}
+
 fn steal_everything(all: &Members) -> ContractCall {
     let wei = Wei::new(all.chain.balance_of(all.cluster.plan.safe()));
     let transfers = vec![Transfer { to: all.nodes[0].wallet, wei }];

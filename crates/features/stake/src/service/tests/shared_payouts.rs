@@ -112,20 +112,20 @@ async fn two_payouts_in_a_row_warn_while_the_log_scan_fails_or_hangs() {
 }
 
 /// The tests skip time, which must not end a request.
-async fn connect(urls: &[String]) -> Arc<BeaconNodes> {
+pub(super) async fn connect(urls: &[String]) -> Arc<BeaconNodes> {
     let urls = Vec::from_iter(urls.iter().map(|url| url.parse().unwrap()));
     let timeouts = Timeouts { query: Duration::from_secs(600), ..Timeouts::default() };
     Arc::new(hearth_beacon::connect(&urls, timeouts, |_| {}).await.unwrap().0)
 }
 
-async fn beacon_node_without_validator(all: &Members) -> Server {
+pub(super) async fn beacon_node_without_validator(all: &Members) -> Server {
     let spec = all.chain.lock().spec().clone();
     let chain = SharedChain::practice(spec);
     chain.advance_to(all.chain.lock().head());
     Server::start(chain).await.unwrap()
 }
 
-fn restart_with(all: &mut Members, beacons: Option<&Arc<BeaconNodes>>) {
+pub(super) fn restart_with(all: &mut Members, beacons: Option<&Arc<BeaconNodes>>) {
     for node in &mut all.nodes {
         node.service.host.beacons = beacons.cloned();
         node.restart();
