@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use hearth_api::deposit::DepositCheck;
 use hearth_types::{Root, Wei};
 
 use super::input::{self, Assignment};
@@ -199,6 +200,17 @@ pub(super) enum WalletCommand {
     },
     /// Propose an empty transaction, whose execution withdraws all signatures.
     Cancel(Signing),
+}
+
+impl WalletCommand {
+    pub(super) fn overrides(&self) -> Vec<DepositCheck> {
+        match self {
+            Self::Deposit { overrides, .. }
+            | Self::Sign { overrides, .. }
+            | Self::Execute { overrides, .. } => overrides.checks(),
+            _ => Vec::new(),
+        }
+    }
 }
 
 /// Subcommands that need only the node.

@@ -34,13 +34,10 @@ pub(super) async fn run(
     let wallet = signing.wallet();
     wallet.check()?;
     let is_payment = action == SharedAction::Pay;
-    let mut request = PrepareSharedRequest::new(target.cluster, action);
-    if let WalletCommand::Deposit { overrides, .. }
-    | WalletCommand::Sign { overrides, .. }
-    | WalletCommand::Execute { overrides, .. } = command
-    {
-        request.overrides = overrides.checks();
-    }
+    let request = PrepareSharedRequest {
+        overrides: command.overrides(),
+        ..PrepareSharedRequest::new(target.cluster, action)
+    };
 
     let explained = client.prepare_shared(request.clone()).await.map_err(add_override_hint)?;
     output::stderr_line(text::explanation(&explained, is_payment.then_some(&shared.risk)));

@@ -1,4 +1,5 @@
 use clap::Parser;
+use hearth_api::deposit::DepositCheck::{Checklist, Fork};
 use hearth_api::shared_stake::{SharedAction, SharedIntent, SharedQuestion, SharedStep};
 use hearth_types::{MemberIndex, Root};
 use serde_json::from_value;
@@ -29,6 +30,20 @@ fn shared() -> SharedStakeView {
     let members = Vec::from_iter((0..).zip(["Maya", "Sam", "sam", "0xA0"]).map(member));
     from_value(json!({"step": "pay", "members": members, "proposals": [proposal(0xab), proposal(0xac)]}))
         .unwrap()
+}
+
+#[test]
+fn each_step_of_a_deposit_overrides_only_the_named_checks() {
+    for command in ["deposit", "sign ab", "execute ab"] {
+        for (options, expected) in [
+            ("--yes", &[][..]),
+            ("--override-fork-check", &[Fork]),
+            ("--override-checklist", &[Checklist]),
+            ("--override-checklist --override-fork-check", &[Fork, Checklist]),
+        ] {
+            assert_eq!(parsed(&format!("{command} {options}")).overrides(), expected, "{command} {options}");
+        }
+    }
 }
 
 #[test]
