@@ -140,6 +140,10 @@ async fn lose_the_key(cluster: &mut TestCluster) {
     wait_for_view(&mut window, "the task", |view| has_task(view, "Don't deposit until")).await;
     let shown = cluster.ask(1, &["deposit"]);
     assert!(shown.contains("--override-fork-check"), "{shown}");
+    let shown = cluster.ask(1, &["deposit", "--override-fork-check"]);
+    assert!(shown.contains("can't tell whether your validator is funded"), "{shown}");
+    let shown = cluster.ask(1, &["status"]);
+    assert!(shown.contains("Deposit: unknown"), "{shown}");
     let verdict = window.check_deposit(overriding).await;
     assert!(matches!(verdict, Ok(DepositVerdict::Pay { .. })), "{verdict:?}");
 }

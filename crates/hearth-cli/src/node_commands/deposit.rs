@@ -109,6 +109,7 @@ struct Known {
     reply: DepositReply,
     backup_tested: bool,
     lacks_finality: bool,
+    is_after_unknown_fork: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -307,6 +308,7 @@ async fn ask(
         reply,
         backup_tested: keys.tested_ms.is_some(),
         lacks_finality: view.node.lacks_finality,
+        is_after_unknown_fork: hearth_status::is_after_unknown_fork(&view),
     })
 }
 

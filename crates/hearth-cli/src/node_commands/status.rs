@@ -163,7 +163,7 @@ fn text(view: &NodeView, now_ms: u64) -> String {
     let has_several = view.without_customers().count() > 1;
     for cluster in view.without_customers() {
         lines.push(String::new());
-        lines.extend(cluster_lines(cluster, has_several, now_ms));
+        lines.extend(cluster_lines(view, cluster, has_several, now_ms));
         lines.extend(earnings::lines(cluster, view.network.as_ref(), now_ms));
     }
     for FailedCluster { folder, reason, .. } in &view.left_out {
@@ -197,7 +197,7 @@ fn conditions(view: &NodeView, now_ms: u64) -> String {
     lines.join("\n")
 }
 
-fn cluster_lines(cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<String> {
+fn cluster_lines(view: &NodeView, cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<String> {
     let validators = output::counted(usize::try_from(cluster.validators).unwrap_or(usize::MAX), "validator");
     let operators = cluster.seats.len();
     let name = &cluster.name;
@@ -214,7 +214,7 @@ fn cluster_lines(cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<S
     }
     match &cluster.shared {
         Some(shared) => lines.push(super::safe::status_line(shared)),
-        None => lines.extend(deposit_line(&cluster.deposit.step)),
+        None => lines.extend(deposit_line(view, &cluster.deposit.step)),
     }
     lines.extend(cluster.needed_until_ms.filter(|until_ms| *until_ms > now_ms).map(|until_ms| {
         let until = moment(until_ms, now_ms);
@@ -258,10 +258,13 @@ fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
 }
 
 /// State of the deposit, as long as it needs attention.
-fn deposit_line(step: &DepositStep) -> Option<String> {
+fn deposit_line(view: &NodeView, step: &DepositStep) -> Option<String> {
     let state = match step {
         DepositStep::Unknown | DepositStep::Complete => return None,
         DepositStep::Vanished => "made, but the beacon node no longer finds the validator",
+        DepositStep::First { .. } if hearth_status::is_after_unknown_fork(view) => {
+            "unknown since the network upgrade"
+        }
         DepositStep::First { .. } => "not made",
         DepositStep::Settling { .. } => "made, not final yet",
         DepositStep::Rest { .. } => "the rest of the stake is missing",

@@ -66,8 +66,8 @@ pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;
 pub use fill_trend::FillTrend;
 pub use guide::{
-    CLUSTER_STEPS, DoubtfulSettings, GuideInputs, MemberTurn, OwnerFacts, clients_step, is_connecting,
-    setup_step,
+    CLUSTER_STEPS, DoubtfulSettings, GuideInputs, MemberTurn, OwnerFacts, clients_step, is_after_unknown_fork,
+    is_connecting, setup_step,
 };
 pub use health::{HealthInputs, JudgedView, health_state, judge, sentence, without_this_node};
 pub use operator_state::{describe_self_report, has_stopped, misses_attestations, proof_slots};

@@ -144,7 +144,7 @@ fn lock(seat: &OperatorStatus, cluster: &ClusterView) -> String {
 }
 
 /// State of the deposit on the chain.
-pub(super) fn step(Known { cluster, reply, lacks_finality, .. }: &Known) -> String {
+pub(super) fn step(Known { cluster, reply, lacks_finality, is_after_unknown_fork, .. }: &Known) -> String {
     let money = |amount: &Gwei| Coin::of(&reply.network).exact(amount.get());
     match &cluster.deposit.step {
         DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
@@ -161,6 +161,9 @@ pub(super) fn step(Known { cluster, reply, lacks_finality, .. }: &Known) -> Stri
             )
         }
         DepositStep::Unknown => "The state of the chain is unknown. The node needs a beacon node".into(),
+        DepositStep::First { .. } if *is_after_unknown_fork => {
+            hearth_text::text!("task.notFoundAfterFork").trim_end_matches('.').into()
+        }
         DepositStep::First { amount, whole: true, .. } => format!(
             "No deposit yet. This plan has no small first deposit. The full {} is sent at once, so the withdrawal address cannot be checked before",
             money(amount)
@@ -334,7 +337,7 @@ mod tests {
             deposit: DepositView { step, ..DepositView::default() },
             ..cluster_view()
         };
-        Known { cluster, reply, backup_tested: true, lacks_finality: false }
+        Known { cluster, reply, backup_tested: true, lacks_finality: false, is_after_unknown_fork: false }
     }
 
     /// Text with a verdict that allows the deposit.

@@ -37,7 +37,6 @@ pub(super) fn activation<'a>(
     let (unpaid, due) = match cluster.deposit.step {
         DepositStep::Elsewhere { .. } => return (Activation::Elsewhere, text!("task.elsewhere")),
         DepositStep::Vanished => return (Activation::NotFound, text!("task.vanished")),
-        // A restored node doesn't remember which validators the chain has had.
         DepositStep::First { .. } if is_after_unknown_fork(view) => {
             return (Activation::NotFound, text!("task.notFoundAfterFork"));
         }
@@ -83,7 +82,8 @@ pub(super) fn activation<'a>(
     }
 }
 
-fn is_after_unknown_fork(view: &NodeView) -> bool {
+/// A missing key then doesn't prove a missing deposit, and a restored node has no record of its own.
+pub fn is_after_unknown_fork(view: &NodeView) -> bool {
     let from_ms = view.network.as_ref().and_then(|network| network.unknown_from_ms);
     from_ms.is_some_and(|from_ms| from_ms <= view.at_ms)
 }
