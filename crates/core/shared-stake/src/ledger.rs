@@ -135,8 +135,8 @@ impl Ledger {
         self.nonce = until.nonce;
         self.phase = Some(phase);
 
-        // A beacon node's earlier word that the stake was complete must not outlive its correction.
-        let corrects_phase = phase == Phase::Funding && self.last_recorded_phase() != Some(phase);
+        // A beacon node's earlier word about the stake must not outlive its correction.
+        let corrects_phase = phase != Phase::Unclear && self.last_recorded_phase() != Some(phase);
         if has_outflow || lacks_logs || corrects_phase {
             self.record_balance();
         }

@@ -65,6 +65,8 @@ pub(crate) struct Totals {
     pub(crate) unconfirmed: Wei,
     /// Whether the Safe has done anything whose effect this node doesn't know.
     pub(crate) has_blind_spot: bool,
+    /// Whether something that was booked as a payout may have been a refund.
+    pub(crate) has_ambiguous_payout: bool,
     pub(crate) coverage: Coverage,
 }
 

@@ -92,6 +92,12 @@ impl Rules<'_> {
             *amount = amount.saturating_add(*wei);
         }
 
+        // Every node would book this as a payout. So the assigned money goes back first, and the rest in a second refund.
+        if self.looks_like_payout(&amounts) && !self.settled.above_held(&amounts).is_zero() {
+            let members = self.state.plan().positions();
+            amounts = members.map(|member| assignment.get(&member).copied().unwrap_or_default()).collect();
+        }
+
         let if_empty =
             assignable.nonzero().map_or(Refusal::NothingToRefund, |wei| Refusal::AssignmentNeeded { wei });
         self.distribution(amounts, reserved, if_empty)

@@ -99,7 +99,7 @@ impl Rules<'_> {
             return;
         }
 
-        if self.settled.has_blind_spot {
+        if self.settled.has_blind_spot || self.settled.has_ambiguous_payout {
             findings.warnings.push(Warning::UnknownRefunds);
         }
         if rest >= DUST {

@@ -138,7 +138,7 @@ impl Rules<'_> {
         }
     }
 
-    fn looks_like_payout(&self, amounts: &[Wei]) -> bool {
+    pub(super) fn looks_like_payout(&self, amounts: &[Wei]) -> bool {
         self.seems_complete && self.state.plan().is_payout(amounts)
     }
 

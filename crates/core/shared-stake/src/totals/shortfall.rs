@@ -6,7 +6,7 @@ use alloy_primitives::U256;
 use hearth_types::{MemberIndex, Wei};
 
 use super::{MemberTotals, Totals, add, take};
-use crate::amount::{DUST, without_dust};
+use crate::amount::without_dust;
 use crate::plan::Plan;
 
 /// The members' claims on the Safe, and the money that is there for them.
@@ -90,18 +90,25 @@ impl Totals {
 
     /// After uneven transfers, the common money that would even them out is only for the members who are behind.
     fn set_aside_arrears(&mut self, plan: &Plan) {
-        let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
-        let even_total = plan.smallest_total_covering(&paid_out);
-        let total_behind = even_total.saturating_sub(paid_out.iter().sum());
-        if total_behind < DUST {
-            return;
-        }
-
+        let behind = self.behind(plan, self.income().saturating_sub(self.doubtful));
+        let total_behind: Wei = behind.iter().sum();
         let available = total_behind.min(self.common());
-        for (member, even_share) in self.members.iter_mut().zip(plan.divide(even_total)) {
-            member.arrears = pro_rata(available, even_share.saturating_sub(member.paid_out), total_behind);
+
+        for (member, behind) in self.members.iter_mut().zip(behind) {
+            member.arrears = pro_rata(available, behind, total_behind);
             add(&mut self.doubtful, member.arrears);
         }
+    }
+
+    /// What each member needs to catch up with the one who is furthest ahead, within their share of `income`.
+    pub(super) fn behind(&self, plan: &Plan, income: Wei) -> Vec<Wei> {
+        let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
+        let even_shares = plan.divide(plan.smallest_total_covering(&paid_out).min(income));
+        even_shares
+            .into_iter()
+            .zip(paid_out)
+            .map(|(share, paid)| without_dust(share.saturating_sub(paid)))
+            .collect()
     }
 
     /// Whether a refund can have these amounts, if its signers confirm whose money it is.

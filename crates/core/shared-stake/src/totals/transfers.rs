@@ -28,6 +28,7 @@ impl Replay<'_> {
 
         let payout = self.payout_within(&amounts);
         let may_be_refund = self.may_be_refund(&payout);
+        self.totals.has_ambiguous_payout |= may_be_refund;
         for ((member, amount), share) in self.totals.members.iter_mut().zip(&mut amounts).zip(payout) {
             add(&mut member.paid_out, take(amount, share));
             if may_be_refund {
@@ -35,15 +36,21 @@ impl Replay<'_> {
             }
         }
 
+        // The income is unknown until the next balance, because withdrawals have no logs.
+        let behind = self.totals.behind(self.roster.plan(), Wei::MAX);
         let mut members = std::mem::take(&mut self.totals.members);
-        for (member, amount) in members.iter_mut().zip(amounts) {
-            // Own money goes first. Otherwise a member's refund could be booked against a friend's exchange payment.
+        for ((member, mut amount), behind) in members.iter_mut().zip(amounts).zip(behind) {
+            // What is certainly theirs goes first. Otherwise it could be booked against a friend's exchange payment.
             let own = take(&mut member.held, amount);
-            let common = self.spend_unowned(amount.saturating_sub(own), is_approved);
-            add(&mut member.refunded, amount.saturating_sub(common));
+            add(&mut member.refunded, take(&mut amount, own));
+            add(&mut member.paid_out, take(&mut amount, behind));
+
+            let common = self.spend_unowned(amount, is_approved);
+            let assigned = amount.saturating_sub(common);
             add(&mut member.paid_out, common);
+            add(&mut member.refunded, assigned);
             if !is_approved && self.phase != Phase::Funding {
-                add(&mut member.possible_payout, amount.saturating_sub(own).saturating_sub(common));
+                add(&mut member.possible_payout, assigned);
             }
         }
         self.totals.members = members;
@@ -70,10 +77,14 @@ impl Replay<'_> {
 
     /// Contributions that the Safe hasn't deposited have the proportions of a payout, and so does their refund.
     fn may_be_refund(&self, payout: &[Wei]) -> bool {
-        if self.totals.is_fully_deposited() {
+        if self.totals.is_fully_deposited() || payout.iter().all(|wei| wei.is_zero()) {
             return false;
         }
-        self.phase == Phase::Unclear || self.totals.above_held(payout) <= self.totals.unassigned
+
+        // A node that has missed the deposits doubts all rewards, and would take every payout for a possible refund.
+        let from_others =
+            if self.totals.has_blind_spot { self.totals.unassigned } else { self.totals.assignable() };
+        self.phase == Phase::Unclear || self.totals.above_held(payout) <= from_others
     }
 
     /// Books money that wasn't held for its recipient. Returns how much of it was certainly common money.

@@ -129,20 +129,35 @@ fn direct_completion_leaves_each_payment_with_its_payer() {
 }
 
 #[test]
-fn refund_in_the_proportions_of_a_payout_happens_once_after_a_direct_completion() {
-    let mut world = paid_by(3);
+fn refund_that_would_look_like_a_payout_takes_two_steps() {
+    let mut world = World::of_four().staking();
+    (0..3).for_each(|member| send(&mut world, member, 0, 8 * ETH));
     send(&mut world, 3, 200, 40 * ETH);
-    world.gossip();
-    world.chain.mine().deposits.push(32 * ETH);
-    world.chain.finalize();
 
     let assignment = [(index(3), Wei::from_eth(8))].into();
     world.run(&Request::Refund { scope: Scope::Excess, assignment, reserved: Vec::new() });
+    world.run(&refund(Scope::Excess));
     assert_eq!(world.received(), [8 * ETH; 4]);
+}
+
+#[test]
+fn refund_that_a_direct_completion_overtakes_is_not_offered_again() {
+    let mut world = paid_by(3);
+    send(&mut world, 3, 200, 40 * ETH);
+    let assignment = [(index(3), Wei::from_eth(8))].into();
+    let hash = world.agree(&Request::Refund { scope: Scope::All, assignment, reserved: Vec::new() });
+
+    world.chain.mine().deposits.push(32 * ETH);
+    world.chain.finalize();
+    assert_eq!(world.execute(0, hash), Ok(true));
+    world.chain.finalize();
+
     assert_eq!(
         world.propose(&refund(Scope::Excess)),
         Err(Refusal::AssignmentNeeded { wei: Wei::from_eth(32) })
     );
+    let again = world.distribution(&[0, 0, 0, 8 * ETH]);
+    assert!(world.node(0).rules().review(&again).unwrap().warnings.contains(&Warning::UnknownRefunds));
 }
 
 #[test]

@@ -180,6 +180,17 @@ fn after_uneven_transfers_each_member_can_get_only_their_own_share_of_the_withdr
     assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
     assert_eq!(world.review(&[8 * ETH + 1]), Err(Refusal::AboveDue));
     assert_eq!(world.review(&[8 * ETH, 0, 8 * ETH, 8 * ETH]), Ok(Kind::Refund(Scope::Excess)));
+
+    // Evening them out leaves a payment from an exchange for its sender.
+    world.chain.pay(account(3, 200), 8 * ETH);
+    distribute(&mut world, &[8 * ETH, 0, 8 * ETH, 8 * ETH]);
+    assert_eq!(world.review(&[0, 0, 0, 8 * ETH]), Ok(Kind::Refund(Scope::Excess)));
+
+    let mut world = exited();
+    world.nodes[0].has_blocks = true;
+    distribute(&mut world, &[12 * ETH, 8 * ETH, 8 * ETH]);
+    assert_eq!(world.review(&[0, ETH / 2]), Err(Refusal::AboveDue));
+    assert_eq!(world.review(&[0, 0, 0, 4 * ETH]), Ok(Kind::Refund(Scope::Excess)));
 }
 
 #[test]
