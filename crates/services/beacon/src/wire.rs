@@ -1,7 +1,7 @@
 //! JSON of the beacon API, decoded once into domain types. Pure.
 //!
 //! Fields that Hearth does not need are skipped. All others have exactly the type of the API.
-//! Source: ethereum/beacon-APIs; the test vectors (`HEARTH_VECTORS`) in `beacon-api` show the shapes of Lodestar.
+//! Source: ethereum/beacon-APIs; the test vectors in `tests/vectors/beacon-api` show the shapes of Lodestar.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Record of four SSV nodes, in `ssv/live` of the shared vectors.
+//! Record of four SSV nodes, in `tests/vectors/ssv/live`.
 
 use std::sync::Arc;
 

@@ -67,8 +67,17 @@ pub(crate) fn rows(name: &str) -> Vec<Value> {
 
 /// Files in a directory of the vectors whose names start with `prefix`, as (name, content), sorted.
 pub(crate) fn vectors_in(name: &str, prefix: &str) -> Vec<(String, Vec<u8>)> {
-    let Some(folder) = hearth_testkit::vectors(&format!("obol-cluster/{name}")) else { return Vec::new() };
-    let found = files(&folder, prefix);
+    let name = format!("obol-cluster/{name}");
+    let Some(folder) = hearth_testkit::vectors(&name) else { return Vec::new() };
+    let mut found = files(&folder, prefix);
+
+    // A download has only the published part of a directory.
+    if let Some(own) = hearth_testkit::own_vectors(&name) {
+        found.extend(files(&own, prefix));
+        found.sort();
+        found.dedup();
+    }
+
     if found.is_empty() {
         hearth_testkit::missing(format_args!("{} has no {prefix}*.json", folder.display()));
     }
