@@ -75,7 +75,7 @@ impl Service {
             System::MacOs => return Ok(()),
         };
         match reply {
-            Reply::Failure(message) => Err(message),
+            Reply::Failure(message) => Err(describe_failed_start(message, &unit())),
             Reply::Output(_) | Reply::Unknown => Ok(()),
         }
     }
@@ -91,6 +91,17 @@ impl Service {
         };
         if is_on { Self::On } else { Self::Off }
     }
+}
+
+/// Adds the `sudo` command if polkit refused. Ubuntu 22.04's always does, because it ignores the package's rule.
+fn describe_failed_start(message: String, unit: &str) -> String {
+    // systemctl doesn't translate these.
+    let is_refused = ["authentication required", "Access denied"].iter().any(|text| message.contains(text));
+    if !is_refused {
+        return message;
+    }
+
+    format!("only an administrator can start the service on this system. Run: sudo systemctl start {unit}")
 }
 
 /// Name of the user on Linux and macOS.
@@ -141,6 +152,19 @@ mod tests {
             (System::Windows, failure(), Off),
         ] {
             assert_eq!(Service::read(system, "maya", &reply), expected, "{system:?}: {reply:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_refused_start_suggests_sudo() {
+        let unit = "hearth@maya.service";
+        for reason in ["Interactive authentication required.", "Access denied"] {
+            let message = describe_failed_start(format!("Failed to start {unit}: {reason}"), unit);
+            assert!(message.ends_with("sudo systemctl start hearth@maya.service"), "{message}");
+        }
+
+        for other in ["Job for hearth@maya.service failed.", "ERROR: Access is denied."] {
+            assert_eq!(describe_failed_start(other.to_owned(), unit), other);
         }
     }
 
