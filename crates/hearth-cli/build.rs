@@ -10,6 +10,13 @@ const FIRST_GLIBC: (u32, u32) = (2, 36);
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
+    println!("cargo::rerun-if-env-changed=HEARTH_PORTABLE");
+
+    // A release must also run on an older glibc than the one that it is built with.
+    if env::var_os("HEARTH_PORTABLE").is_some() {
+        return;
+    }
+
     let is_native = env::var_os("HOST") == env::var_os("TARGET");
     let uses_glibc = env::var("TARGET").is_ok_and(|target| target.ends_with("-linux-gnu"));
     if is_native && uses_glibc && glibc_version().is_some_and(|version| version >= FIRST_GLIBC) {

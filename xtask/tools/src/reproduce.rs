@@ -36,6 +36,8 @@ pub(crate) fn release_build(programs: &[&str]) -> Result<Command> {
     // Spaces separate these flags.
     let for_c = pairs.iter().filter(|pair| !pair.contains(' ')).map(|pair| format!("-ffile-prefix-map={pair}"));
     build.env("CFLAGS", for_c.collect::<Vec<_>>().join(" ")).env("CARGO_INCREMENTAL", "0");
+    // See crates/hearth-cli/build.rs.
+    build.env("HEARTH_PORTABLE", "1");
     Ok(build)
 }
 
