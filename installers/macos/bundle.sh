@@ -1,5 +1,7 @@
 #!/bin/sh
 # Packs the built programs into a disk image. For the release workflow, on macOS.
+# It compiles nothing, so write the documents that bundle.json names first:
+#   cargo xtask documents target/release/documents --hearth target/release/hearth
 set -eu
 cd "$(dirname "$0")/../../src-tauri"
 # The bundler expects the node's program next to the app's, under the name of its target.

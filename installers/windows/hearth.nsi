@@ -1,8 +1,10 @@
 ; Installer for Windows. It runs as the user, only for that user, and asks nothing. `cargo xtask bundle --windows` builds it and defines:
-;   VERSION   such as 0.1.0
+;   VERSION   such as 0.3.0 or 0.3.0-beta.1
 ;   PROGRAMS  folder with all installed files
 ;   OUTPUT    path of the installer
 ;   QUICK     only for development builds, whose best compression takes minutes
+; A signed build also defines:
+;   SIGN      command that signs the uninstaller, whose path it gets as its last argument
 
 ; Like the programs, the installer has 64 bits, because Wine may run no others. NSIS for Windows builds only 32, which Windows runs as well.
 !if /FileExists "${NSISDIR}/Stubs/lzma_solid-amd64-unicode"
@@ -13,6 +15,11 @@ Unicode true
   SetCompress off
 !else
   SetCompressor /SOLID lzma
+!endif
+; File times would make each build differ.
+SetDateSave off
+!ifdef SIGN
+  !uninstfinalize '${SIGN} "%1"' = 0
 !endif
 !include "MUI2.nsh"
 !include "LogicLib.nsh"
@@ -29,7 +36,9 @@ OutFile "${OUTPUT}"
 ; The always-on task and its firewall rules name the programs here.
 InstallDir "$LOCALAPPDATA\Hearth"
 RequestExecutionLevel user
-VIProductVersion "${VERSION}.0"
+; This field takes only numbers, so a preview loses its suffix.
+!searchparse "v${VERSION}-" "v" NUMERIC_VERSION "-"
+VIProductVersion "${NUMERIC_VERSION}.0"
 VIAddVersionKey "ProductName" "Hearth"
 VIAddVersionKey "CompanyName" "The Hearth developers"
 VIAddVersionKey "FileDescription" "Installer of Hearth"
@@ -184,6 +193,8 @@ Section "Uninstall"
   Delete "$INSTDIR\always-on.ps1"
   Delete "$INSTDIR\icon.*"
   Delete "$INSTDIR\LICENSE-*"
+  Delete "$INSTDIR\THIRD-PARTY-NOTICES.txt"
+  Delete "$INSTDIR\CHANGELOG.md"
   Delete "$INSTDIR\uninstall.exe"
   ; Only if it is empty. Earlier versions kept the key of the sealed files here.
   SetOutPath "$TEMP"

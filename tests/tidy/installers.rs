@@ -198,7 +198,8 @@ mod linux {
             fs::copy(workspace().join("src-tauri/icons").join(name), programs.join(name)).unwrap();
         }
         let mut compiler = Command::new("makensis");
-        compiler.args(["-V2", "-DVERSION=0.1.0"]).arg(format!("-DPROGRAMS={}", programs.display()));
+        // NSIS rejects a preview's suffix unless the script removes it.
+        compiler.args(["-V2", "-DVERSION=0.3.0-beta.1"]).arg(format!("-DPROGRAMS={}", programs.display()));
         compiler.arg(format!("-DOUTPUT={}", installer.display()));
         let output = compiler.arg(workspace().join("installers/windows/hearth.nsi")).output().unwrap();
         assert!(output.status.success(), "{output:?}");

@@ -3,11 +3,14 @@
 //! Two things would make cargo compile a crate again: other features of its libraries, and another wrapper of the
 //! compiler. `xtask/features` fixes the first, and every build has the same wrapper.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use crate::steps::{cargo, succeeds};
+use anyhow::{Context, Result, ensure};
+
+use crate::steps::{cargo, sibling, succeeds};
 
 /// Packages of every development build.
 const ALWAYS: [&str; 6] =
@@ -56,6 +59,16 @@ pub fn hearth() -> Command {
 /// Builds `hearth` and the app.
 pub fn hearth_and_app() -> Command {
     programs(&["hearth-app"], &["hearth", "hearth-app"])
+}
+
+/// Builds `xtask-tools`, and lets it perform a task.
+pub fn in_tools(task: &str, arguments: &[OsString]) -> Result<()> {
+    let mut build = programs(&["xtask-tools"], &["xtask-tools"]);
+    ensure!(build.status().context("cannot start cargo")?.success(), "cannot build xtask-tools");
+    let mut tools = Command::new(sibling("xtask-tools")?);
+    let status = tools.arg(task).args(arguments).status().context("cannot start xtask-tools")?;
+    ensure!(status.success(), "cargo xtask {task} failed. The reason is above");
+    Ok(())
 }
 
 fn linting_compiler(cargo: &Command) -> PathBuf {

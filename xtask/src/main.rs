@@ -21,9 +21,9 @@ mod windows;
 use std::ffi::OsString;
 use std::process::{Command, ExitCode};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::{Args, Parser, Subcommand};
-use xtask::compile;
+use xtask::compile::in_tools;
 use xtask::prepare::{self, Need};
 use xtask::steps::{self, Runner, cargo};
 
@@ -92,6 +92,9 @@ enum Task {
     /// Run four nodes for a month of simulated time. For its options, add --help.
     #[command(disable_help_flag = true)]
     Soak(Passed),
+    /// Write the documents that packages ship: licenses, third-party notices, changelog and man pages.
+    #[command(disable_help_flag = true)]
+    Documents(Passed),
     /// Build packages in target/packages: .deb and .rpm for Linux, an installer for Windows.
     Bundle {
         /// Pack development builds of the programs, which is faster.
@@ -100,6 +103,12 @@ enum Task {
         /// Build the installer for Windows. Needs NSIS, and on Linux also what `cargo xtask windows` needs.
         #[arg(long)]
         windows: bool,
+        /// Pack the prebuilt binaries in this folder.
+        #[arg(long, value_name = "DIR")]
+        programs: Option<std::path::PathBuf>,
+        /// Accept binaries that need a newer glibc than Ubuntu 22.04 has.
+        #[arg(long, conflicts_with = "windows")]
+        allow_newer_glibc: bool,
         #[command(flatten)]
         tools: windows::Tools,
     },
@@ -184,15 +193,19 @@ fn perform(task: Task) -> Result<()> {
         Task::Bench { homes, .. } if homes.homes => homes::run(&homes),
         Task::Bench { unknown_peers: true, .. } => bench::unknown_peers(),
         Task::Bench { filter, .. } => bench::run(&filter),
-        Task::Bundle { debug, windows: true, tools } => windows::bundle(debug, &tools),
-        Task::Bundle { debug, .. } => {
+        Task::Documents(Passed { arguments }) => in_tools("documents", &arguments),
+        Task::Bundle { debug, windows: true, programs: Some(programs), .. } => windows::pack(&programs, debug),
+        Task::Bundle { debug, windows: true, tools, .. } => windows::bundle(debug, &tools),
+        Task::Bundle { programs, .. } => {
             ensure!(
                 cfg!(unix),
                 "packages for Linux are built on Linux. For Windows: cargo xtask bundle --windows"
             );
-            // Before the first build, so that no one waits for a refusal.
-            prepare::check(Need::APP)?;
-            in_tools("bundle", debug.then(|| "--debug".into()).as_slice())
+            if programs.is_none() {
+                // Before the first build, so that no one waits for a refusal.
+                prepare::check(Need::APP)?;
+            }
+            in_tools("bundle", &Vec::from_iter(std::env::args_os().skip(2)))
         }
         Task::Fuzz(Passed { arguments }) => in_tools("fuzz", &arguments),
         // The parser would drop a `--` at the start of the arguments.
@@ -218,16 +231,6 @@ fn perform(task: Task) -> Result<()> {
 fn setup(is_for_app: bool) -> Result<()> {
     prepare::check(if is_for_app { Need::APP } else { Need::ALL })?;
     steps::print_line("This machine has all these tools. Next: cargo xtask run");
-    Ok(())
-}
-
-/// Builds `xtask-tools`, and lets it perform a task.
-fn in_tools(task: &str, arguments: &[OsString]) -> Result<()> {
-    let mut build = compile::programs(&["xtask-tools"], &["xtask-tools"]);
-    ensure!(build.status().context("cannot start cargo")?.success(), "cannot build xtask-tools");
-    let mut tools = Command::new(steps::sibling("xtask-tools")?);
-    let status = tools.arg(task).args(arguments).status().context("cannot start xtask-tools")?;
-    ensure!(status.success(), "cargo xtask {task} failed. The reason is above");
     Ok(())
 }
 

@@ -279,14 +279,22 @@ fn run_parts(parts: &[Part], toolchain: &Toolchain, compiler: Option<&Path>, fol
         runner.own(name, || step(&scenario))?;
     }
     if let Some((compiler, place)) = compiler.zip(place) {
-        let package = installer::build(toolchain, &mut runner, (compiler, "debug"))?;
+        let package = installer::build(&mut runner, compiler, &toolchain.programs("debug"), true)?;
         runner.own("Install, update and remove", || installer::try_out(toolchain, &package, &place))?;
     }
     runner.finish("The programs for Windows were built, and did their tasks.");
     Ok(())
 }
 
-/// Builds the installer.
+/// Builds the installer from prebuilt binaries.
+pub(crate) fn pack(programs: &Path, debug: bool) -> Result<()> {
+    let mut runner = Runner::new(1);
+    let package = installer::build(&mut runner, &installer::compiler()?, programs, debug)?;
+    runner.finish(&format!("Built {}", package.display()));
+    Ok(())
+}
+
+/// Builds the binaries and the installer.
 pub(crate) fn bundle(debug: bool, tools: &Tools) -> Result<()> {
     let toolchain = Toolchain::prepare(tools)?;
     let compiler = installer::compiler()?;
@@ -304,7 +312,7 @@ pub(crate) fn bundle(debug: bool, tools: &Tools) -> Result<()> {
         build.env("RUSTFLAGS", "-C target-feature=+crt-static");
     }
     runner.step("Building hearth and the app for Windows", build)?;
-    let package = installer::build(&toolchain, &mut runner, (&compiler, profile))?;
+    let package = installer::build(&mut runner, &compiler, &toolchain.programs(profile), debug)?;
     runner.finish(&format!("Built {}", package.display()));
     Ok(())
 }

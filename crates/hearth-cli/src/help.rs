@@ -1,5 +1,9 @@
-//! The commands in groups by task, for `hearth --help` and the manual, and their completions.
+//! The commands in groups by task, for `hearth --help` and the manual, with their completions and man pages.
 
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::Context;
 use clap::Command;
 
 /// Titles with their commands. The first group is in the order of a first day.
@@ -36,11 +40,19 @@ pub(crate) fn in_groups(program: Command) -> Command {
 }
 
 /// Prints the completions of all commands and options.
-pub(crate) fn completions(shell: clap_complete::Shell, mut program: Command) -> std::process::ExitCode {
+pub(crate) fn completions(shell: clap_complete::Shell, mut program: Command) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut program, "hearth", &mut script);
     crate::output::line(String::from_utf8_lossy(&script));
-    std::process::ExitCode::SUCCESS
+    ExitCode::SUCCESS
+}
+
+/// Writes a man page for each visible command, such as `hearth-backup-create.1`.
+pub(crate) fn write_man_pages(program: Command, folder: &Path) -> anyhow::Result<ExitCode> {
+    std::fs::create_dir_all(folder)
+        .and_then(|()| clap_mangen::generate_to(program, folder))
+        .with_context(|| format!("cannot write the man pages to {}", folder.display()))?;
+    Ok(ExitCode::SUCCESS)
 }
 
 #[cfg(test)]
@@ -65,6 +77,17 @@ mod tests {
         let help = in_groups(program.clone()).render_help().to_string();
         let listed = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
         assert_eq!(listed.filter(|word| !word.is_empty()).take(7).collect::<Vec<_>>(), GROUPS[0].1, "{help}");
+    }
+
+    #[test]
+    fn only_visible_commands_get_a_man_page() {
+        let folder = tempfile::tempdir().unwrap();
+        write_man_pages(Cli::command(), folder.path()).unwrap();
+
+        let page = std::fs::read_to_string(folder.path().join("hearth-backup-create.1")).unwrap();
+        assert!(page.contains("hearth backup create") && page.contains(r"\-\-data\-dir"), "{page}");
+        assert!(folder.path().join("hearth.1").exists());
+        assert!(!folder.path().join("hearth-signer.1").exists());
     }
 
     fn rows(above: &str, command: &Command) -> String {

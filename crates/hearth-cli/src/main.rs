@@ -261,6 +261,13 @@ enum Command {
     /// Exit codes with --result unknown: 0 after an unexpected exit, 1 after a requested exit, 2 if the node is
     /// running.
     ReportExit(report_exit::Arguments),
+    /// Write a man page for each command. For packaging.
+    #[command(hide = true)]
+    ManPages {
+        /// Folder to write to.
+        #[arg(value_name = "DIR", value_parser = given::path())]
+        folder: std::path::PathBuf,
+    },
     /// Show why only the owner may start the node. For the app.
     #[command(hide = true)]
     StopReason(stop_reason::Arguments),
@@ -376,6 +383,7 @@ fn main() -> ExitCode {
         Command::Join(arguments) => node_commands::join(&arguments),
         Command::Validators(arguments) => node_commands::validators(&arguments),
         Command::Completions { shell } => Ok(help::completions(shell, Cli::command())),
+        Command::ManPages { folder } => help::write_man_pages(Cli::command(), &folder),
         Command::Duties(arguments) => node_commands::duties(&arguments),
         Command::Diversity(arguments) => node_commands::diversity(&arguments),
         Command::Drill(command) => node_commands::drill(&command),

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
+use xtask::compile::in_tools;
 use xtask::steps::{Runner, print_line, root, target_folder};
 
 use super::Toolchain;
@@ -21,25 +22,22 @@ const DATA: &str = "hearth-node";
 const ON_WINDOWS: &str = "C:\\Program Files (x86)\\NSIS\\makensis.exe";
 
 /// Other files, with their names in the folder of the programs.
-const FILES: [(&str, &str); 5] = [
+const FILES: [(&str, &str); 3] = [
     ("installers/windows/always-on.ps1", "always-on.ps1"),
     ("src-tauri/icons/icon.ico", "icon.ico"),
     ("src-tauri/icons/icon.png", "icon.png"),
-    ("LICENSE-MIT", "LICENSE-MIT.txt"),
-    ("LICENSE-APACHE", "LICENSE-APACHE.txt"),
 ];
 
-/// Packs the built programs with this [`compiler`]. Returns the path of the installer.
-pub(super) fn build(
-    toolchain: &Toolchain,
-    runner: &mut Runner,
-    (compiler, profile): (&Path, &str),
-) -> Result<PathBuf> {
+/// Packs the binaries in `programs` with this [`compiler`], uncompressed if `debug`. Returns the installer's path.
+///
+/// The packed files stay in `target/windows-installer`, so that a signing job can pack them again.
+pub(super) fn build(runner: &mut Runner, compiler: &Path, programs: &Path, debug: bool) -> Result<PathBuf> {
     let packages = std::path::absolute(target_folder().join("packages"))?;
-    let stage = packages.join("windows");
+    fs::create_dir_all(&packages)?;
+    let stage = packages.with_file_name("windows-installer");
     let _old = fs::remove_dir_all(&stage);
-    fs::create_dir_all(&stage)?;
-    let programs = toolchain.programs(profile);
+    in_tools("documents", &[stage.clone().into()])?;
+
     let copy = |from: &Path, name: &str| {
         fs::copy(from, stage.join(name)).with_context(|| format!("cannot copy {}", from.display()))
     };
@@ -58,7 +56,7 @@ pub(super) fn build(
     let package = packages.join(format!("hearth_{version}_x64-setup.exe"));
     let mut command = Command::new(compiler);
     command.arg("-V2");
-    if profile == "debug" {
+    if debug {
         command.arg("-DQUICK");
     }
     for (name, value) in
@@ -70,9 +68,8 @@ pub(super) fn build(
     runner.step("Packing the installer", command)?;
     for name in PROGRAMS {
         // Updates replace single programs. They need the same signature.
-        fs::rename(stage.join(name), packages.join(name))?;
+        fs::copy(stage.join(name), packages.join(name))?;
     }
-    fs::remove_dir_all(&stage)?;
     if !sign(&package)? {
         print_line(
             "Not signed, so Windows warns about it. HEARTH_AUTHENTICODE names no command that signs a file.",
@@ -155,6 +152,7 @@ pub(super) fn try_out(toolchain: &Toolchain, package: &Path, place: &Place) -> R
     };
     let began = Instant::now();
     succeeds(package, &["/S"])?;
+    ensure!(programs.join("THIRD-PARTY-NOTICES.txt").exists(), "the license notices were not installed");
     let node = programs.join("hearth.exe");
     fs::create_dir(data)?;
     fs::write(data.join("settings.toml"), "time-servers = []\r\n")?;

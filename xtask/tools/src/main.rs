@@ -2,7 +2,10 @@
 
 #[cfg(unix)]
 mod bundle;
+mod documents;
 mod fuzz;
+mod libraries;
+mod notices;
 mod release;
 mod reproduce;
 
@@ -27,10 +30,14 @@ enum Task {
     /// Build the packages for Linux.
     #[cfg(unix)]
     Bundle {
-        /// Pack development builds of the programs.
-        #[arg(long)]
-        debug: bool,
+        /// Pack the prebuilt binaries in this folder.
+        #[arg(long, value_name = "DIR")]
+        programs: Option<PathBuf>,
+        #[command(flatten)]
+        options: bundle::Options,
     },
+    /// Write the documents that packages ship: licenses, third-party notices, changelog and man pages.
+    Documents(documents::Arguments),
     /// Write the checksums and the list of libraries of a release, and sign it.
     Release(release::Arguments),
     /// Build hearth as a release does, and compare it with a program that another person has built. Needs Linux.
@@ -56,7 +63,8 @@ fn perform(task: Task) -> Result<()> {
     match task {
         Task::Fuzz { target, minutes } => fuzz::run(target, minutes),
         #[cfg(unix)]
-        Task::Bundle { debug } => bundle::run(debug),
+        Task::Bundle { programs, options } => bundle::run(programs, options),
+        Task::Documents(arguments) => documents::run(&arguments),
         Task::Release(arguments) => release::run(&arguments),
         Task::Reproduce { other } => reproduce::run(other.as_deref()),
         Task::ReleaseManifest { arguments } => release::run_tool(arguments),

@@ -1,6 +1,6 @@
 //! Files that belong to a release: a list of all libraries, checksums, and the publisher's signatures.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::io::Read;
@@ -9,13 +9,9 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use serde::Deserialize;
-use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use xtask::steps::{Runner, built, cargo, print_line, run_in_terminal};
 
-/// Packages with the programs of a release.
-const PROGRAMS: [&str; 2] = ["hearth-cli", "hearth-app"];
 const CHECKSUMS: &str = "SHA256SUMS";
 const LIBRARIES: &str = "libraries.cdx.json";
 /// Beginnings of the files that the signers write. Checksums of an earlier run would be wrong.
@@ -33,90 +29,9 @@ pub(crate) struct Arguments {
     signing: Vec<OsString>,
 }
 
-/// Dependencies, as cargo describes them.
-#[derive(Deserialize)]
-struct Metadata {
-    packages: Vec<Package>,
-    resolve: Resolve,
-}
-
-#[derive(Deserialize)]
-struct Package {
-    id: String,
-    name: String,
-    version: String,
-    license: Option<String>,
-    /// `None` for packages of this workspace.
-    source: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct Resolve {
-    nodes: Vec<Node>,
-}
-
-#[derive(Deserialize)]
-struct Node {
-    id: String,
-    deps: Vec<Link>,
-}
-
-#[derive(Deserialize)]
-struct Link {
-    pkg: String,
-    dep_kinds: Vec<Kind>,
-}
-
-#[derive(Deserialize)]
-struct Kind {
-    /// Development dependencies have the kind `dev`.
-    kind: Option<String>,
-}
-
-impl Metadata {
-    fn read() -> Result<Self> {
-        let output = cargo(["metadata", "--locked", "--format-version", "1"]).output()?;
-        ensure!(output.status.success(), "cargo metadata failed: {}", String::from_utf8_lossy(&output.stderr));
-        Ok(serde_json::from_slice(&output.stdout)?)
-    }
-
-    /// Libraries that the programs are built with.
-    fn libraries(&self) -> Vec<&Package> {
-        let links: BTreeMap<&str, &Vec<Link>> =
-            self.resolve.nodes.iter().map(|node| (node.id.as_str(), &node.deps)).collect();
-        let is_program = |package: &&Package| PROGRAMS.contains(&package.name.as_str());
-        let mut waiting: Vec<&str> =
-            self.packages.iter().filter(is_program).map(|package| package.id.as_str()).collect();
-        let mut found = BTreeSet::new();
-        while let Some(id) = waiting.pop() {
-            if !found.insert(id) {
-                continue;
-            }
-            let shipped = |link: &&Link| link.dep_kinds.iter().any(|kind| kind.kind.as_deref() != Some("dev"));
-            let used = links.get(id).into_iter().flat_map(|links| links.iter());
-            waiting.extend(used.filter(shipped).map(|link| link.pkg.as_str()));
-        }
-        let is_library = |package: &&Package| package.source.is_some() && found.contains(package.id.as_str());
-        self.packages.iter().filter(is_library).collect()
-    }
-
-    /// The libraries in the format of CycloneDX.
-    fn inventory(&self) -> Value {
-        let component = |package: &Package| {
-            let Package { name, version, license, .. } = package;
-            let licenses: Vec<Value> = license.iter().map(|license| json!({ "expression": license })).collect();
-            json!({"type": "library", "name": name, "version": version, "licenses": licenses,
-                "purl": format!("pkg:cargo/{name}@{version}")})
-        };
-        let program = json!({"type": "application", "name": "hearth", "version": env!("CARGO_PKG_VERSION")});
-        json!({"bomFormat": "CycloneDX", "specVersion": "1.6", "version": 1, "metadata": {"component": program},
-            "components": self.libraries().into_iter().map(component).collect::<Vec<_>>()})
-    }
-}
-
 /// Writes the list of libraries, the checksums and, with a key, the signatures.
 pub(crate) fn run(Arguments { folder, signing }: &Arguments) -> Result<()> {
-    let inventory = serde_json::to_vec_pretty(&Metadata::read()?.inventory())?;
+    let inventory = serde_json::to_vec_pretty(&crate::libraries::sbom()?)?;
     fs::write(folder.join(LIBRARIES), inventory).with_context(|| folder.display().to_string())?;
     let sums = checksums(folder)?;
     fs::write(folder.join(CHECKSUMS), &sums)?;
@@ -185,24 +100,6 @@ pub(crate) fn run_tool(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Resu
 mod tests {
     use super::*;
     use xtask::steps::root;
-
-    #[test]
-    fn inventory_has_the_libraries_of_the_programs_and_no_others() {
-        let package = |name: &str, source: Option<&str>| json!({"id": name, "name": name, "version": "1.0.0", "license": "MIT", "source": source});
-        let uses = |name: &str, kind: Option<&str>| json!({"pkg": name, "dep_kinds": [{"kind": kind}]});
-        let metadata = json!({
-            "packages": [package("hearth-cli", None), package("hearth-node", None), package("tokio", Some("registry")),
-                package("proptest", Some("registry")), package("divan", Some("registry"))],
-            "resolve": {"nodes": [
-                {"id": "hearth-cli", "deps": [uses("hearth-node", None), uses("proptest", Some("dev"))]},
-                {"id": "hearth-node", "deps": [uses("tokio", None)]},
-            ]}
-        });
-        let metadata: Metadata = serde_json::from_value(metadata).unwrap();
-        let names: Vec<&str> = metadata.libraries().iter().map(|package| package.name.as_str()).collect();
-        assert_eq!(names, ["tokio"]);
-        assert_eq!(metadata.inventory()["components"][0]["purl"], "pkg:cargo/tokio@1.0.0");
-    }
 
     #[test]
     fn checksums_cover_all_packages_and_not_themselves() {
