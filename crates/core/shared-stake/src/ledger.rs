@@ -135,9 +135,7 @@ impl Ledger {
         self.nonce = until.nonce;
         self.phase = Some(phase);
 
-        // A beacon node's earlier word about the stake must not outlive its correction.
-        let corrects_phase = phase != Phase::Unclear && self.last_recorded_phase() != Some(phase);
-        if has_outflow || lacks_logs || corrects_phase {
+        if has_outflow || lacks_logs || self.is_new_phase(phase) {
             self.record_balance();
         }
     }
@@ -150,11 +148,18 @@ impl Ledger {
         }
     }
 
-    fn last_recorded_phase(&self) -> Option<Phase> {
-        self.records.iter().rev().find_map(|record| match record {
+    /// A report that the stake is complete must not outlive its correction. Only the first such report is new, so that a
+    /// flapping beacon node can't grow the ledger.
+    fn is_new_phase(&self, phase: Phase) -> bool {
+        let mut recorded = self.records.iter().filter_map(|record| match record {
             Record::Balance { phase, .. } => Some(*phase),
             _ => None,
-        })
+        });
+        match phase {
+            Phase::Funding => recorded.next_back() != Some(phase),
+            Phase::Staking => recorded.all(|earlier| earlier != phase),
+            Phase::Unclear => false,
+        }
     }
 
     fn add_payment(&mut self, from: ExecutionAddress, wei: Wei, roster: &Roster) {

@@ -97,7 +97,13 @@ impl Stake {
         match (self, other) {
             _ if self == other => self,
             (Self::Complete { balance, life }, Self::Complete { balance: other, life: other_life }) => {
-                Self::Complete { balance: balance.min(other), life: life.min(other_life) }
+                // One stale beacon node must not prevent a forced exit.
+                let life = if [life, other_life].contains(&Life::Active) {
+                    Life::Active
+                } else {
+                    life.min(other_life)
+                };
+                Self::Complete { balance: balance.min(other), life }
             }
             (
                 Self::Incomplete { deposited, missing, .. },

@@ -85,6 +85,7 @@ impl Rules<'_> {
             available = available.saturating_sub(*amount);
         }
 
+        let own_money = amounts.clone();
         let assignable = self.settled.assignable();
         require(assignment.values().sum::<Wei>() <= assignable, Refusal::AboveDue)?;
         for (position, wei) in assignment {
@@ -92,10 +93,10 @@ impl Rules<'_> {
             *amount = amount.saturating_add(*wei);
         }
 
-        // Every node would book this as a payout. So the assigned money goes back first, and the rest in a second refund.
-        if self.looks_like_payout(&amounts) && !self.settled.above_held(&amounts).is_zero() {
-            let members = self.state.plan().positions();
-            amounts = members.map(|member| assignment.get(&member).copied().unwrap_or_default()).collect();
+        // Every node would book this as a payout. So the members' own money goes back first, and the assigned money in a
+        // second refund.
+        if self.looks_like_payout(&amounts) && own_money.iter().any(|wei| !wei.is_zero()) {
+            amounts = own_money;
         }
 
         let if_empty =

@@ -90,7 +90,7 @@ impl Totals {
 
     /// After uneven transfers, the common money that would even them out is only for the members who are behind.
     fn set_aside_arrears(&mut self, plan: &Plan) {
-        let behind = self.behind(plan, self.income().saturating_sub(self.doubtful));
+        let behind = self.behind(plan);
         let total_behind: Wei = behind.iter().sum();
         let available = total_behind.min(self.common());
 
@@ -100,8 +100,9 @@ impl Totals {
         }
     }
 
-    /// What each member needs to catch up with the one who is furthest ahead, within their share of `income`.
-    pub(super) fn behind(&self, plan: &Plan, income: Wei) -> Vec<Wei> {
+    /// What each member needs to catch up with the one who is furthest ahead, within their share of the known income.
+    pub(super) fn behind(&self, plan: &Plan) -> Vec<Wei> {
+        let income = self.income().saturating_sub(self.doubtful);
         let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
         let even_shares = plan.divide(plan.smallest_total_covering(&paid_out).min(income));
         even_shares

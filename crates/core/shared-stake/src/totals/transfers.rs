@@ -15,6 +15,8 @@ impl Totals {
 
 impl Replay<'_> {
     pub(super) fn apply_transfers(&mut self, transfers: &[Transfer], is_approved: bool) {
+        let behind = self.totals.behind(self.roster.plan());
+
         let mut amounts = vec![Wei::ZERO; self.totals.members.len()];
         let mut to_outsiders = Wei::ZERO;
         for &Transfer { to, wei } in transfers.iter().filter(|it| it.to != self.roster.plan().safe()) {
@@ -32,18 +34,22 @@ impl Replay<'_> {
         for ((member, amount), share) in self.totals.members.iter_mut().zip(&mut amounts).zip(payout) {
             add(&mut member.paid_out, take(amount, share));
             if may_be_refund {
-                add(&mut self.totals.doubtful, take(&mut member.held, share));
+                let is_staking = self.phase == Phase::Staking;
+                let assignable =
+                    if is_staking { &mut self.totals.unassigned } else { &mut self.totals.doubtful };
+                add(assignable, take(&mut member.held, share));
             }
         }
 
-        // The income is unknown until the next balance, because withdrawals have no logs.
-        let behind = self.totals.behind(self.roster.plan(), Wei::MAX);
         let mut members = std::mem::take(&mut self.totals.members);
         for ((member, mut amount), behind) in members.iter_mut().zip(amounts).zip(behind) {
             // What is certainly theirs goes first. Otherwise it could be booked against a friend's exchange payment.
             let own = take(&mut member.held, amount);
             add(&mut member.refunded, take(&mut amount, own));
-            add(&mut member.paid_out, take(&mut amount, behind));
+
+            let arrears = take(&mut amount, behind);
+            add(&mut member.paid_out, arrears);
+            self.totals.has_ambiguous_payout |= !arrears.is_zero() && !self.totals.assignable().is_zero();
 
             let common = self.spend_unowned(amount, is_approved);
             let assigned = amount.saturating_sub(common);
@@ -80,11 +86,7 @@ impl Replay<'_> {
         if self.totals.is_fully_deposited() || payout.iter().all(|wei| wei.is_zero()) {
             return false;
         }
-
-        // A node that has missed the deposits doubts all rewards, and would take every payout for a possible refund.
-        let from_others =
-            if self.totals.has_blind_spot { self.totals.unassigned } else { self.totals.assignable() };
-        self.phase == Phase::Unclear || self.totals.above_held(payout) <= from_others
+        self.phase == Phase::Unclear || self.totals.above_held(payout) <= self.totals.unassigned
     }
 
     /// Books money that wasn't held for its recipient. Returns how much of it was certainly common money.

@@ -132,11 +132,14 @@ fn direct_completion_leaves_each_payment_with_its_payer() {
 fn refund_that_would_look_like_a_payout_takes_two_steps() {
     let mut world = World::of_four().staking();
     (0..3).for_each(|member| send(&mut world, member, 0, 8 * ETH));
+    send(&mut world, 3, 0, 4 * ETH);
     send(&mut world, 3, 200, 40 * ETH);
 
-    let assignment = [(index(3), Wei::from_eth(8))].into();
-    world.run(&Request::Refund { scope: Scope::Excess, assignment, reserved: Vec::new() });
-    world.run(&refund(Scope::Excess));
+    let assignment = [(index(3), Wei::from_eth(4))].into();
+    let request = Request::Refund { scope: Scope::Excess, assignment, reserved: Vec::new() };
+    world.run(&request);
+    assert_eq!(world.received(), [8 * ETH, 8 * ETH, 8 * ETH, 4 * ETH]);
+    world.run(&request);
     assert_eq!(world.received(), [8 * ETH; 4]);
 }
 

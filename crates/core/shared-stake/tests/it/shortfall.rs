@@ -190,6 +190,9 @@ fn after_uneven_transfers_each_member_can_get_only_their_own_share_of_the_withdr
     world.nodes[0].has_blocks = true;
     distribute(&mut world, &[12 * ETH, 8 * ETH, 8 * ETH]);
     assert_eq!(world.review(&[0, ETH / 2]), Err(Refusal::AboveDue));
+    world.chain.pay(account(1, 200), 4 * ETH);
+    distribute(&mut world, &[0, 4 * ETH]);
+    assert_eq!(world.review(&[0, 4 * ETH]), Err(Refusal::AboveDue));
     assert_eq!(world.review(&[0, 0, 0, 4 * ETH]), Ok(Kind::Refund(Scope::Excess)));
 }
 

@@ -234,3 +234,14 @@ fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
     assert_eq!(world.received(), [16 * ETH + 800, 8 * ETH + 400, 6 * ETH + 300, 2 * ETH + 100]);
     assert_eq!(world.node(0).rules().step(), Step::Exited);
 }
+
+#[test]
+fn stale_beacon_node_does_not_hide_an_active_validator() {
+    let world = World::of_four().staking();
+    let current = world.chain.beacon();
+    let mut stale = current.clone();
+    stale.validator.as_mut().unwrap().life = Life::Waiting;
+
+    let stake = Stake::agreed(world.chain.plan.safe(), &[Some(stale), Some(current)]);
+    assert_eq!(stake, Stake::Complete { balance: STAKE, life: Life::Active });
+}
