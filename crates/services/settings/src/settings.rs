@@ -17,6 +17,7 @@ use hearth_files::{ReadError, decode, names};
 use hearth_home::folder::{FolderError, refuse_newer};
 use hearth_model::secret::Secret;
 use hearth_model::settings::ExplainDuties;
+use hearth_publisher::publisher_value;
 use hearth_text::text;
 use hearth_types::typed::bare;
 use hearth_types::{Builder, Network, Networks, OwnerAddress, ValidatorPubkey};
@@ -38,7 +39,7 @@ const COPY_NAME: &str = "settings.last-good.toml";
 /// Public servers of three operators. The NTP pool asks programs with many users to request a zone of their own.
 const USUAL_SERVERS: &str = "pool.ntp.org,time.cloudflare.com,time.google.com";
 /// Servers chosen at build time, separated by commas.
-const SERVERS: Option<&str> = option_env!("HEARTH_TIME_SERVERS");
+const SERVERS: Option<&str> = publisher_value!("HEARTH_TIME_SERVERS");
 
 /// Settings of a node. Unknown keys in the file are errors.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
@@ -144,6 +145,9 @@ fn usual_servers() -> Vec<String> {
 }
 
 fn named(servers: &str) -> Vec<String> {
+    if servers == "off" {
+        return Vec::new();
+    }
     servers.split(',').map(str::trim).filter(|server| !server.is_empty()).map(str::to_owned).collect()
 }
 
@@ -462,6 +466,7 @@ mod tests {
                 vec!["0.hearth.pool.ntp.org", "1.hearth.pool.ntp.org"],
             ),
             ("", vec![]),
+            ("off", vec![]),
         ] {
             assert_eq!(named(servers), expected);
         }

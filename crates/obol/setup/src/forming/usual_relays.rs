@@ -1,13 +1,14 @@
 //! Relays of the program's publisher, which a node knows without its settings.
 
 use hearth_p2p::check_relay_address;
+use hearth_publisher::publisher_value;
 use hearth_settings::obol_relays::is_of_obol;
 use hearth_types::typed::items;
 
 /// Variable with the publisher's relays. Read when Hearth is built. A package can also set it for the running
 /// node, which then ignores the earlier value.
 const VARIABLE: &str = "HEARTH_RELAYS";
-const BUILT_IN: Option<&str> = option_env!("HEARTH_RELAYS");
+const BUILT_IN: Option<&str> = publisher_value!("HEARTH_RELAYS");
 
 /// Returns the relays of the publisher. Those of Obol are no part of them.
 pub(super) fn of_publisher() -> Vec<String> {
