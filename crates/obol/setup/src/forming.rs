@@ -13,6 +13,7 @@ mod kept;
 mod keystores;
 mod lobby;
 mod lobby_connection;
+mod lobby_version;
 mod named;
 mod old_history;
 mod own_cluster;

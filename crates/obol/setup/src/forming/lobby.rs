@@ -42,6 +42,7 @@ use super::input::{LocalNode, local_node};
 use super::kept::{Kept, Side};
 use super::keystores::Keys;
 use super::lobby_connection::{ConnectionEvent, LobbyConnection};
+use super::lobby_version::announced_version;
 use super::own_cluster::OwnCluster;
 use super::reach::{Found, KeptPort};
 use super::route_search::RouteSearch;
@@ -49,8 +50,6 @@ use super::show::name;
 use crate::planned::words_of;
 use crate::refusal::Refusal;
 
-/// Version of this node, as sent to the other operators.
-const VERSION: &str = concat!("hearth/", env!("CARGO_PKG_VERSION"));
 /// Interval of the regular tasks.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval between checks of this computer.
@@ -443,7 +442,11 @@ impl Lobby {
             matches!(&self.side, Side::Participant(participant) if participant.is_organizer_outdated());
         let status = ParticipantStatus {
             nickname: self.local.nickname.clone(),
-            version: if outdated { format!("{VERSION}: update yours as well") } else { VERSION.into() },
+            version: if outdated {
+                concat!("hearth/", env!("CARGO_PKG_VERSION"), ": update yours as well").into()
+            } else {
+                announced_version()
+            },
             addresses: self.local.addresses.clone(),
             checks,
             last_ceremony: self.last_ceremony,

@@ -101,20 +101,6 @@ pub(super) fn is_found(check: &Check) -> bool {
     check.kind == CheckKind::Reach && check.detail == FOUND
 }
 
-/// Checks whether two versions of Hearth are compatible in a ceremony. The patch version does not matter.
-pub(super) fn version(own: &str, theirs: &str) -> Check {
-    let series =
-        |text: &str| text.rsplit_once('.').map_or_else(|| text.to_owned(), |(series, _)| series.to_owned());
-    let good = series(own) == series(theirs);
-    let words = theirs.replace('/', " ");
-    let detail = if good {
-        words
-    } else {
-        text!("participant.otherVersion", version = words, own = own.replace('/', " "))
-    };
-    Check { kind: CheckKind::Version, good, detail }
-}
-
 /// Reachability of a participant.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Found {
@@ -164,15 +150,6 @@ mod tests {
             let found = guests.map(|(seat, (directly, by_relay))| (seat, Found { directly, by_relay }));
             let verdicts: Vec<bool> = judge(&found.collect()).into_values().map(|check| check.good).collect();
             assert_eq!(verdicts, good, "{name}");
-        }
-    }
-
-    #[test]
-    fn patch_versions_are_compatible() {
-        for (theirs, good) in
-            [("hearth/0.1.0", true), ("hearth/0.1.7", true), ("hearth/0.2.0", false), ("", false)]
-        {
-            assert_eq!(version("hearth/0.1.3", theirs).good, good, "{theirs}");
         }
     }
 

@@ -6,17 +6,19 @@ use hearth_api::forming::{
 };
 use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState, SplitTerms};
 use hearth_obol::cluster::weak_threshold;
+use hearth_publisher::publisher_value;
 use hearth_types::{Network, Networks, Threshold, ValidatorPubkey};
 use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;
+use super::lobby_version::decode_version;
 use super::shared;
 use crate::planned::warning;
 pub(super) use crate::planned::{count, name};
 
 /// URL of the page that opens invitations in the app. It is set if the publisher of this build hosts
 /// `installers/join/index.html`.
-const JOIN_PAGE: Option<&str> = option_env!("HEARTH_JOIN_PAGE");
+const JOIN_PAGE: Option<&str> = publisher_value!("HEARTH_JOIN_PAGE");
 /// Step in which the files are written.
 const SAVING: u8 = 6;
 /// Longest displayed text from another operator, in bytes.
@@ -112,7 +114,7 @@ fn seat(
         rtt_ms: lobby.rtt_ms(number),
         agreed: status.agrees(hash),
         ready: status.ready,
-        version: hearth_api::text::plain(&status.version, NAME_BYTES),
+        version: hearth_api::text::plain(&decode_version(&status.version), NAME_BYTES),
         checks: status.checks.iter().map(check).collect(),
         step,
         code: if with_code { link.as_ref().and_then(|(link, _)| link_code(link)) } else { None },

@@ -13,7 +13,8 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::super::kept::Side;
 use super::super::reach::{self, Found, judge};
-use super::{CHECK_AGAIN, Lobby, VERSION};
+use super::{CHECK_AGAIN, Lobby};
+use crate::forming::lobby_version::{announced_version, check_version};
 
 /// Interval between checks while a participant is unreachable.
 const RECHECK: Duration = Duration::from_secs(2);
@@ -35,7 +36,8 @@ impl Lobby {
         let Ok(found) = checks.await else { return };
         let reached = judge(&found);
         for (number, state) in (1..).zip(&states) {
-            let theirs = found.contains_key(&number).then(|| reach::version(VERSION, &state.status.version));
+            let theirs =
+                found.contains_key(&number).then(|| check_version(&announced_version(), &state.status.version));
             organizer.find(number, theirs.into_iter().chain(reached.get(&number).cloned()).collect());
         }
     }
