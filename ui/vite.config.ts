@@ -42,12 +42,19 @@ function firstDrawing(): Plugin {
   };
 }
 
+/** Hearth's version, which only the workspace's Cargo.toml states. */
+function workspaceVersion(): string {
+  const version = /^version = "(.+)"/m.exec(readFileSync(here("../Cargo.toml"), "utf8"))?.[1];
+  if (version === undefined) throw new Error("Cargo.toml has no version");
+  return version;
+}
+
 export default defineConfig({
   plugins: [svelte(), contentSecurityPolicy(), firstDrawing()],
   // Relative, because the window has its own URL scheme.
   base: "./",
   define: {
-    __APP_VERSION__: JSON.stringify(process.env["npm_package_version"] ?? "0.0.0"),
+    __APP_VERSION__: JSON.stringify(workspaceVersion()),
     // Constants of the build, so that a shipped build contains neither the fake nor the development socket.
     __FAKE__: JSON.stringify(process.env["VITE_FAKE"] === "1"),
     __DEV_WS__: JSON.stringify(forDevelopment),

@@ -2,6 +2,9 @@
 //!
 //! The node and each signer load all of them at their start. Unpacked, they are over 4 MB.
 
+#[path = "build/version.rs"]
+mod version;
+
 use std::env;
 use std::process::Command;
 
@@ -9,6 +12,8 @@ use std::process::Command;
 const FIRST_GLIBC: (u32, u32) = (2, 36);
 
 fn main() {
+    version::export();
+
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=HEARTH_PORTABLE");
 

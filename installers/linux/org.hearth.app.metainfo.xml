@@ -25,7 +25,4 @@
   </categories>
   <url type="homepage">https://hearth.example.org</url>
   <content_rating type="oars-1.1"/>
-  <releases>
-    <release version="0.1.0" date="2026-11-26" type="development"/>
-  </releases>
 </component>

@@ -140,7 +140,11 @@ fn publish(program: &Path, folder: &Path, address: &str) -> Result<()> {
     fs::create_dir_all(next.parent().context("a program is in a folder")?)?;
     let of_this_run = [(BUILT_ADDRESS, address), (built_keys.as_str(), roots.as_str())];
     copy_with(program, &current, &of_this_run)?;
-    copy_with(&current, &next, &[(VERSION, version.as_str())])?;
+
+    // The id of libp2p's relay protocol can have the same number as Hearth, and must keep it.
+    let [changed_id, relay_id] = [version.as_str(), VERSION].map(|number| format!("/circuit/relay/{number}/"));
+    copy_with(&current, &next, &[(VERSION, version.as_str()), (&changed_id, &relay_id)])?;
+
     let notes = format!("version = \"{version}\"\nnotes = [\"It has another number.\"]\n");
     fs::write(folder.join("release.toml"), notes)?;
     // The tool signs them for people.

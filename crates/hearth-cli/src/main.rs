@@ -55,7 +55,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 ///
 /// To try it without keys, money or an Ethereum node: hearth demo
 #[derive(Parser)]
-#[command(name = "hearth", version, max_term_width = 110)]
+#[command(name = "hearth", version = env!("HEARTH_VERSION_TEXT"), max_term_width = 110)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

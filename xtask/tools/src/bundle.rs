@@ -336,8 +336,10 @@ mod tests {
             serde_json::from_str(include_str!("../../../src-tauri/tauri.conf.json")).unwrap();
         assert_eq!(config["identifier"], "org.hearth.app");
         assert!(entry.contains("Icon=org.hearth.app\n") && info.contains("<id>org.hearth.app</id>"));
-        assert!(info.contains(&format!("<release version=\"{}\"", version())), "the release is described");
-        assert_eq!(config["version"], version());
+        assert!(
+            !info.contains("<release ") && config["version"].is_null(),
+            "only Cargo.toml states the version"
+        );
     }
 
     #[test]

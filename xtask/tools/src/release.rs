@@ -134,10 +134,4 @@ mod tests {
         }
         assert_eq!(with_secrets, 1, "the signature for macOS");
     }
-
-    #[test]
-    fn notes_for_owners_belong_to_this_version() {
-        let notes = fs::read_to_string(root().join("installers/release.toml")).unwrap();
-        assert!(notes.contains(&format!("\nversion = \"{}\"\n", env!("CARGO_PKG_VERSION"))), "{notes}");
-    }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use hearth_files::data_format;
@@ -29,9 +29,12 @@ const CHECKSUMS: &str = "SHA256SUMS";
 pub(crate) struct Arguments {
     #[command(flatten)]
     keys: Keys,
-    /// Version, notes and compatibility (TOML).
+    /// Notes and compatibility (TOML).
     #[arg(long, default_value = "installers/release.toml")]
     release: PathBuf,
+    /// The workspace's Cargo.toml at the released commit, which has the version.
+    #[arg(long, default_value = "Cargo.toml")]
+    cargo_toml: PathBuf,
     /// Folder of the release, with a subfolder of files for each system, such as linux-x86_64.
     #[arg(long)]
     files: PathBuf,
@@ -47,7 +50,8 @@ pub(crate) struct Arguments {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Description {
-    version: Version,
+    /// Overrides the version in Cargo.toml.
+    version: Option<Version>,
     notes: Vec<String>,
     #[serde(default)]
     security: bool,
@@ -55,6 +59,8 @@ struct Description {
     works_with: BTreeMap<String, String>,
     /// Format of the data folder that the release writes. Default: that of the version of this tool.
     writes: Option<u32>,
+    /// A number, because signers keep this tool and it may not know the fork. Default: the newest one it knows.
+    latest_fork: Option<u64>,
 }
 
 /// Content of the published file.
@@ -116,9 +122,15 @@ pub(crate) fn run(release: &Arguments, now: Timestamp) -> Result<String> {
 /// Manifest of the files and notes that this signer has.
 fn manifest(release: &Arguments, now: Timestamp) -> Result<Manifest> {
     let description = String::from_utf8(read(&release.release)?)?;
-    let Description { version, notes, security, works_with, writes } = toml::from_str(&description)?;
+    let Description { version, notes, security, works_with, writes, latest_fork } =
+        toml::from_str(&description)?;
+    let version = match version {
+        Some(version) => version,
+        None => workspace_version(&release.cargo_toml).context("Can't read the version. Check --cargo-toml")?,
+    };
+
     Ok(Manifest {
-        latest_fork: hearth_types::ForkName::LATEST.number(),
+        latest_fork: latest_fork.unwrap_or(hearth_types::ForkName::LATEST.number()),
         // Increases by itself, without a file that remembers the last one.
         counter: millis(now) / 1_000,
         expires_ms: millis(after(now, release.days)?),
@@ -129,6 +141,13 @@ fn manifest(release: &Arguments, now: Timestamp) -> Result<Manifest> {
         writes: writes.unwrap_or(data_format::WRITES),
         systems: systems(release)?,
     })
+}
+
+fn workspace_version(cargo_toml: &Path) -> Result<Version> {
+    let manifest: toml::Table = toml::from_slice(&read(cargo_toml)?)?;
+    let version =
+        manifest.get("workspace").and_then(|workspace| workspace.get("package")?.get("version")?.as_str());
+    Ok(version.context("workspace.package.version is missing")?.parse()?)
 }
 
 /// Manifest that another signer has begun. Errors: it says anything else than the own one, except for an earlier time.

@@ -71,7 +71,11 @@ impl Desk {
             [format!("{key}.key").as_str(), "signing.cert", "release.toml", "files"]
                 .map(|name| self.path(name));
         let release = ["--release", &notes, "--files", &files, "--url", "https://example.org/{file}"];
-        Self::run(&[&["sign", "--key", &key, "--certificate", &file], release.as_slice()].concat(), now)
+        let version = ["--cargo-toml", &self.path("Cargo.toml")];
+        Self::run(
+            &[&["sign", "--key", &key, "--certificate", &file], release.as_slice(), &version].concat(),
+            now,
+        )
     }
 
     /// Writes the draft of a catalogue as `cargo xtask catalogue` does, and returns it.
@@ -214,7 +218,24 @@ fn program_of_commit_e52ab44f_finds_its_signatures_in_the_release() {
 }
 
 #[test]
-fn notes_of_this_version_name_the_format_that_it_writes() {
+fn notes_of_this_version_name_its_data_format_and_its_newest_fork() {
     let notes: toml::Table = include_str!("../../../../../installers/release.toml").parse().unwrap();
     assert_eq!(notes["writes"].as_integer(), Some(hearth_files::data_format::WRITES.into()));
+    assert_eq!(notes["latest-fork"].as_integer(), hearth_types::ForkName::LATEST.number().try_into().ok());
+    assert!(!notes.contains_key("version"), "only Cargo.toml states the version");
+}
+
+#[test]
+fn version_and_newest_fork_come_from_the_release_and_not_from_the_tool() {
+    let desk = Desk::certified();
+    desk.write("release.toml", "notes = []\nlatest-fork = 99\n");
+    assert!(desk.sign(4, NOW).unwrap_err().contains("--cargo-toml"));
+
+    desk.write("Cargo.toml", "[workspace.package]\nversion = \"77.0.0\"\n");
+    desk.sign(4, NOW).unwrap();
+    desk.sign(5, NOW).unwrap();
+
+    let signed: SignedText = serde_json::from_slice(&desk.published().unwrap()).unwrap();
+    let manifest: Manifest = serde_json::from_str(&signed.manifest).unwrap();
+    assert_eq!((manifest.version.major, manifest.latest_fork), (77, 99));
 }
