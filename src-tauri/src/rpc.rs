@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_publisher::Repository;
 use hearth_wallet::PlanSource;
 use serde_json::{Value, json};
 use tauri::{AppHandle, Manager};
@@ -37,9 +38,16 @@ pub(crate) async fn rpc(
             let log = is_local.then(|| app.state::<Launcher>().log().display().to_string());
             let practice = shown.map(|shown| shown.practice.process.kind);
             let version = env!("CARGO_PKG_VERSION");
-            return Ok(
-                json!({ "version": version, "log": log, "node": shown_id, "practice": practice, "server": server }),
-            );
+            let install =
+                Repository::of_this_build().map(|repository| repository.server_install_command(version));
+            return Ok(json!({
+                "version": version,
+                "log": log,
+                "node": shown_id,
+                "practice": practice,
+                "server": server,
+                "server_install_command": install,
+            }));
         }
         _ if node != Some(shown_id) => return Err(UiError::new(ErrorCode::ConnectionLost, None)),
         "app_watch" => {

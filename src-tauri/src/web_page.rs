@@ -3,6 +3,7 @@
 use hearth_api::display::DisplayRequest;
 use hearth_api::error::UiError;
 use hearth_api::web_pages::{is_explorer, is_linked_page};
+use hearth_publisher::Repository;
 use hearth_text::text;
 use serde_json::Value;
 
@@ -12,7 +13,10 @@ use crate::opener::open_address;
 /// Opens a page. The node knows which explorer the owner has chosen.
 pub(crate) async fn open_page(endpoint: &Endpoint, request: &Value) -> Result<(), UiError> {
     let url = request.get("url").and_then(Value::as_str).unwrap_or_default();
-    if !is_linked_page(url) {
+
+    // The app's own repository decides, so that a compromised server can't link to its own download.
+    let is_release_page = Repository::of_this_build().is_some_and(|repository| repository.is_release_page(url));
+    if !is_linked_page(url) && !is_release_page {
         let mut node = endpoint.connect().await?;
         let explorer = node.display(DisplayRequest {}).await?.explorer_url;
         if !explorer.is_some_and(|explorer| is_page_of(&explorer, url)) {

@@ -18,6 +18,8 @@ export type PracticeKind = "rehearsal" | "demo";
 export type AppInfo = {
   /** Version of the app. */
   version: string;
+  /** Command that downloads and installs this version on a server; `null` if the build names no repository. */
+  server_install_command: string | null;
   /** Path of the node's log, if known. */
   log: string | null;
   /** Practice that the window shows instead of the real node. */

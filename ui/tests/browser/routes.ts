@@ -113,6 +113,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "settings-alerts", at: "/settings/alerts", answer: "h2" },
   { name: "about", at: "/about" },
   { name: "about-release", at: "/about", scenario: "release" },
+  { name: "about-unsigned-release", at: "/about", scenario: "unsigned-release" },
   { name: "logs", at: "/logs", answer: "[role=group]" },
   { name: "logs-stopped", at: "/logs", scenario: "gone" },
   { name: "report", at: "/report" },

@@ -18,6 +18,17 @@ describe("an owner with a server", () => {
       await page.getByText("You are not signed in.").waitFor();
     }));
 
+  test("gets a download command if the app knows its repository", () =>
+    within({ at: "/server", scenario: "published-app" }, async ({ page }) => {
+      await page.getByLabel("Server", { exact: true }).fill("sam@cupboard");
+      await page.keyboard.press("Enter");
+      await page.getByLabel("Your answer").fill("secret");
+      await page.keyboard.press("Enter");
+
+      await page.getByText("/releases/download/").waitFor();
+      expect(await page.innerText("main")).not.toContain("copy it to the server");
+    }));
+
   test("types paths of the server, chooses backups here, and saves one that waits", () =>
     within({ scenario: "server:empty", at: "/move-in" }, async (window) => {
       const { page } = window;

@@ -131,6 +131,18 @@ describe("a user who looks for a problem", () => {
       await page.getByText("Hearth 0.2.0 is available.").waitFor();
     }));
 
+  test("gets only a link to an unsigned release, and can skip it", () =>
+    within({ at: "/about", scenario: "unsigned-release" }, async (window) => {
+      const { page } = window;
+      const link = page.getByRole("link", { name: "Release notes and downloads" });
+      expect(await link.getAttribute("href")).toBe("https://git.example/owner/name/releases/tag/v0.2.0");
+      expect(await page.getByRole("button", { name: /^Update (now|at)/ }).count()).toBe(0);
+
+      await page.getByRole("button", { name: "Not this one" }).click();
+      await window.advance(1_000);
+      await page.getByText("You have skipped it").waitFor();
+    }));
+
   test("restarts the node once the package manager has installed a release", () =>
     within({ at: "/about", scenario: "installed" }, async ({ page }) => {
       await page.getByText("Hearth 0.2.0 is installed.").waitFor();

@@ -10,6 +10,7 @@
 //! signed        signatures of a threshold of these keys
 //! minisign      signatures that people can check
 //! manifest      newest release, and the reasons for not using it
+//! unsigned      newest version on GitHub, which a build without keys only links to
 //! updater       decides what to do next. Pure
 //! memory        decisions and unfinished updates, and the trial of a new version. Pure
 //! turns         operators that try a new version before the others. Pure
@@ -45,6 +46,7 @@ mod minisign;
 mod publisher;
 mod signed;
 mod turns;
+mod unsigned;
 mod updater;
 mod worker;
 
@@ -53,15 +55,17 @@ pub use disk::{Change, Disk};
 pub use ed25519_dalek::{SigningKey, VerifyingKey};
 pub use fetch::{http_client, version_of};
 pub use files::{Next, ProgramFiles, Release};
+pub use hearth_publisher::Repository;
 pub use jiff::Timestamp;
 pub use known_certificates::{CertificateError, KnownCertificates};
 pub use managed::Manager;
 pub use manifest::{Download, Expected, Manifest, Rejection, SystemRelease, this_system, this_version};
 pub use memory::{Before, Memory, Replacement, Stage, TrialVerdict};
 pub use minisign::{minisign_key, minisign_signature};
-pub use publisher::{Publisher, public_key};
+pub use publisher::{Publisher, public_key, repository_to_check};
 pub use semver::Version;
 pub use signed::{SignedText, TextKind};
 pub use turns::{ClusterPrograms, KnownVersions, OperatorProgram, UpdateTurn};
+pub use unsigned::{ReleaseCheckError, UnsignedRelease};
 pub use updater::{Exchange, Input, Moment, Output, Phase, Timing, Updater};
 pub use worker::Worker;

@@ -2,13 +2,14 @@
 //! built.
 
 use ed25519_dalek::VerifyingKey;
+use hearth_publisher::{Repository, publisher_value};
 
-/// Address of the signed manifest. Without it, Hearth never looks for updates.
-const URL: Option<&str> = option_env!("HEARTH_UPDATE_URL");
+/// Address of the signed manifest. Without it, Hearth never installs an update.
+const URL: Option<&str> = publisher_value!("HEARTH_UPDATE_URL");
 /// Part of the address that stands for `stable` or `preview`. Without it, the publisher has no previews.
 const CHANNEL: &str = "{channel}";
 /// Root keys: 64 hexadecimal digits each, separated by commas.
-const KEYS: Option<&str> = option_env!("HEARTH_UPDATE_KEYS");
+const KEYS: Option<&str> = publisher_value!("HEARTH_UPDATE_KEYS");
 
 // A single key must not reach the operators.
 const _: () = assert!(
@@ -52,7 +53,7 @@ pub struct Publisher {
 impl Publisher {
     /// Publisher of this build. `None`: it has no address for updates.
     pub fn of_this_build() -> Option<Self> {
-        URL.filter(|url| !url.is_empty()).map(|url| Self::new(url, KEYS.unwrap_or_default()))
+        URL.map(|url| Self::new(url, KEYS.unwrap_or_default()))
     }
 
     /// Publisher with this address and these root keys. Keys that are not valid are left out.
@@ -74,6 +75,14 @@ impl Publisher {
     pub fn roots(&self) -> &[VerifyingKey] {
         &self.roots
     }
+}
+
+/// The repository that this build checks for unsigned releases. A build with keys has none.
+pub fn repository_to_check() -> Option<Repository> {
+    if KEYS.is_some() {
+        return None;
+    }
+    Repository::of_this_build()
 }
 
 /// Key with these 64 hexadecimal digits. `None`: there is none.

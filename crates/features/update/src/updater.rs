@@ -1,5 +1,6 @@
 //! Decides when to look for a release, to fetch it, and to replace the programs. Pure.
 
+use hearth_publisher::Repository;
 use hearth_text::text;
 use semver::Version;
 
@@ -9,6 +10,7 @@ use crate::minisign::minisign_key;
 use crate::publisher::Publisher;
 use crate::signed::SignedText;
 use crate::turns::{ClusterPrograms, UpdateTurn};
+use crate::unsigned::{ReleaseCheckError, UnsignedRelease};
 
 /// Wait after the start, between two checks, and after a failed one.
 const FIRST_CHECK_MS: u64 = 120_000;
@@ -56,6 +58,8 @@ pub enum Input {
     Skip,
     /// Response of the publisher's server, or the reason for none.
     Manifest(Result<Vec<u8>, String>),
+    /// Newest version in the repository, which nobody has signed.
+    NewestVersion(Result<Version, ReleaseCheckError>),
     /// Percentage of the programs that arrived.
     Progress(u8),
     /// The programs of this version are complete, or cannot be used for this reason.
@@ -80,6 +84,8 @@ pub enum Output {
         /// Whether it can be about a preview.
         previews: bool,
     },
+    /// Ask the repository for its newest version.
+    FetchNewestVersion { repository: Repository, previews: bool },
     /// Check whether another program has replaced this one on disk.
     FindInstalled,
     /// Fetch the programs of a release.
@@ -138,12 +144,16 @@ impl Phase {
 pub struct Updater {
     own: Version,
     publisher: Option<Publisher>,
+    /// Never set together with `publisher`.
+    repository: Option<Repository>,
     /// Whether the node may replace its programs.
     replaces: bool,
     memory: Memory,
     phase: Phase,
     /// Newest release, if it is newer than this program.
     release: Option<Manifest>,
+    /// Only shown to the owner. No download, turn or restart depends on it.
+    unsigned_release: Option<UnsignedRelease>,
     /// Newer version on disk, which a restart uses.
     installed: Option<Version>,
     is_checking: bool,
@@ -169,10 +179,12 @@ impl Updater {
         Self {
             own,
             publisher,
+            repository: None,
             replaces,
             memory,
             phase: Phase::Idle,
             release: None,
+            unsigned_release: None,
             installed: None,
             is_checking: false,
             next_check_ms: now_ms.saturating_add(FIRST_CHECK_MS),
@@ -182,6 +194,20 @@ impl Updater {
             signed_by: None,
             problem: None,
         }
+    }
+
+    /// Checks this repository for unsigned releases, unless there is a publisher who signs them.
+    #[must_use]
+    pub fn or_repository(mut self, repository: Option<Repository>) -> Self {
+        if self.publisher.is_none() {
+            self.repository = repository;
+        }
+        self
+    }
+
+    /// Newest release in the repository, if it is newer than this program.
+    pub const fn unsigned_release(&self) -> Option<&UnsignedRelease> {
+        self.unsigned_release.as_ref()
     }
 
     /// Progress of the update.
@@ -205,8 +231,8 @@ impl Updater {
     }
 
     /// Whether the publisher has set an address for updates.
-    pub const fn has_publisher(&self) -> bool {
-        self.publisher.is_some()
+    pub const fn can_check(&self) -> bool {
+        self.publisher.is_some() || self.repository.is_some()
     }
 
     /// Whether a check is in progress.
@@ -230,7 +256,7 @@ impl Updater {
     }
 
     fn has_previews(&self) -> bool {
-        self.publisher.as_ref().is_some_and(Publisher::has_previews)
+        self.repository.is_some() || self.publisher.as_ref().is_some_and(Publisher::has_previews)
     }
 
     /// Why the last check or update changed nothing.
@@ -240,8 +266,14 @@ impl Updater {
 
     /// Whether the owner has skipped the release, or it failed here.
     pub fn is_skipped(&self) -> bool {
-        let version = self.release.as_ref().map(|release| &release.version);
+        let version = self.offered_version();
         version.is_some() && (version == self.memory.skipped.as_ref() || version == self.memory.failed.as_ref())
+    }
+
+    /// Version of the newer release, whether it's signed or not.
+    pub fn offered_version(&self) -> Option<&Version> {
+        let signed = self.release.as_ref().map(|release| &release.version);
+        signed.or(self.unsigned_release.as_ref().map(|release| &release.version))
     }
 
     /// Remembers the versions of the other operators.
@@ -284,6 +316,10 @@ impl Updater {
                 let revoked = answer.as_ref().map(|signed| self.follow_certificates(moment, signed));
                 [revoked.unwrap_or_default(), self.read(moment, answer)].concat()
             }
+            Input::NewestVersion(newest) => {
+                self.on_newest_version(moment, newest);
+                Vec::new()
+            }
             Input::Progress(percent) => {
                 if let Phase::Fetching(_, arrived) = &mut self.phase {
                     *arrived = percent;
@@ -305,7 +341,7 @@ impl Updater {
             self.next_find_installed_ms.min(moment.now_ms.saturating_add(FIND_INSTALLED_EVERY_MS));
         let is_other = self.previews.is_some_and(|previews| previews != self.wants_previews(moment));
         let is_time = moment.now_ms >= self.next_check_ms || is_other;
-        let is_due = moment.checks && self.publisher.is_some() && !self.is_checking && is_time;
+        let is_due = moment.checks && self.can_check() && !self.is_checking && is_time;
         let mut outputs = if is_due { self.check(moment) } else { Vec::new() };
         if moment.now_ms >= self.next_find_installed_ms {
             self.next_find_installed_ms = moment.now_ms.saturating_add(FIND_INSTALLED_EVERY_MS);
@@ -322,20 +358,48 @@ impl Updater {
     }
 
     fn check(&mut self, moment: &Moment) -> Vec<Output> {
-        if self.publisher.is_none() || self.is_checking {
+        if !self.can_check() || self.is_checking {
             return vec![Output::FindInstalled];
         }
         self.is_checking = true;
         self.next_check_ms = moment.now_ms.saturating_add(CHECK_EVERY_MS);
         let previews = self.wants_previews(moment);
-        let mut outputs = vec![Output::FindInstalled, Output::FetchManifest { previews }];
         let is_other = self.previews.replace(previews).is_some_and(|before| before != previews);
+
+        if let Some(repository) = self.repository.clone() {
+            if is_other {
+                self.unsigned_release = None;
+            }
+            return vec![Output::FindInstalled, Output::FetchNewestVersion { repository, previews }];
+        }
+
+        let mut outputs = vec![Output::FindInstalled, Output::FetchManifest { previews }];
         if is_other && let Some(release) = self.release.take() {
             // The owner has turned previews on or off.
             self.phase = Phase::Idle;
             outputs.push(Output::Discard(release.version));
         }
         outputs
+    }
+
+    fn on_newest_version(&mut self, moment: &Moment, newest: Result<Version, ReleaseCheckError>) {
+        let Some(repository) = &self.repository else { return };
+        self.is_checking = false;
+
+        let version = match newest {
+            Ok(version) => version,
+            Err(error) => return self.on_failed_check(moment, error.to_string()),
+        };
+        self.checked_ms = Some(moment.now_ms);
+        self.problem = None;
+
+        let page = repository.release_page(&version.to_string());
+        self.unsigned_release = if version > self.own { Some(UnsignedRelease { version, page }) } else { None };
+    }
+
+    fn on_failed_check(&mut self, moment: &Moment, problem: String) {
+        self.problem = Some(problem);
+        self.next_check_ms = moment.now_ms.saturating_add(RETRY_MS);
     }
 
     /// Remembers a new certificate, even if its manifest is unusable here. It revokes the release that is known, and
@@ -378,8 +442,7 @@ impl Updater {
         let (manifest, signers) = match read {
             Ok(read) => read,
             Err(problem) => {
-                self.problem = Some(problem);
-                self.next_check_ms = moment.now_ms.saturating_add(RETRY_MS);
+                self.on_failed_check(moment, problem);
                 return Vec::new();
             }
         };
@@ -441,7 +504,7 @@ impl Updater {
         let version = self.release.as_ref().map(|release| release.version.clone());
         if skip {
             let failed = self.memory.failed.take();
-            self.memory.skipped = version.clone().or(failed);
+            self.memory.skipped = self.offered_version().cloned().or(failed);
             self.memory.problem = None;
         }
         std::iter::once(self.save()).chain(version.map(Output::Discard)).collect()

@@ -13,6 +13,7 @@ use crate::known_certificates::KnownCertificates;
 use crate::manifest::{Manifest, this_system};
 use crate::memory::Memory;
 use crate::publisher::Publisher;
+use crate::unsigned::newest_version;
 use crate::updater::{Exchange, Input, Moment, Output, Updater};
 
 /// Performs work for one installation.
@@ -39,6 +40,9 @@ impl Worker {
         match output {
             Output::Restart => None,
             Output::FetchManifest { previews } => Some(Input::Manifest(self.manifest(previews).await)),
+            Output::FetchNewestVersion { repository, previews } => {
+                Some(Input::NewestVersion(newest_version(&repository, previews).await))
+            }
             Output::FindInstalled if stamp(&self.files) == self.program => None,
             Output::FindInstalled => version_of(self.files.node()).await.map(Input::Installed),
             Output::Stage(manifest) => {

@@ -93,7 +93,7 @@ async fn with_node(arguments: &Arguments, mut node: Client) -> anyhow::Result<Ex
     let is_installed = matches!(updates.state, UpdateState::Installed { .. });
     let needs_command =
         !is_installed && updates.release.as_ref().is_some_and(|it| it.installation != Installation::ByItself);
-    if needs_command && !arguments.only_looks() && stopped::can_replace() {
+    if needs_command && !has_unsigned_release(&updates) && !arguments.only_looks() && stopped::can_replace() {
         // The programs belong to the user of this command.
         return stopped::update(arguments, true).await;
     }
@@ -157,6 +157,10 @@ const fn has_failed(updates: &UpdatesView) -> bool {
     updates.problem.is_some() && updates.release.is_none()
 }
 
+fn has_unsigned_release(updates: &UpdatesView) -> bool {
+    updates.release.as_ref().is_some_and(|release| release.page.is_some())
+}
+
 /// Updates as text.
 fn text(updates: &UpdatesView, now_ms: u64) -> String {
     let mut lines = vec![format!("Hearth {}", env!("CARGO_PKG_VERSION")), state(&updates.state, now_ms)];
@@ -171,7 +175,8 @@ fn text(updates: &UpdatesView, now_ms: u64) -> String {
     }
     let operators: Vec<String> = updates.operators.iter().map(operator).collect();
     if !operators.is_empty() {
-        lines.push("\nOther operators".into());
+        let basis = if has_unsigned_release(updates) { ", compared with your current version" } else { "" };
+        lines.push(format!("\nOther operators{basis}"));
         lines.extend(operators);
     }
     lines.join("\n")
@@ -208,6 +213,9 @@ fn release_text(release: &ReleaseView) -> String {
     let security = if release.security { " (closes a security hole)" } else { "" };
     let mut lines = vec![format!("\nHearth {}{security}", release.version)];
     lines.extend(release.notes.iter().map(|note| format!("  - {}", output::plain(note))));
+    lines.extend(
+        release.page.iter().map(|page| format!("  Release notes and downloads: {}", output::plain(page))),
+    );
     match &release.installation {
         Installation::ByItself => {}
         Installation::Command { command } => lines.push(format!("  To install it: {}", output::plain(command))),
@@ -277,6 +285,13 @@ mod tests {
     }
 
     #[test]
+    fn unsigned_release_is_shown_with_its_link() {
+        let page = "https://git.example/a/b/releases/tag/v9.0.0";
+        let release = ReleaseView { page: Some(page.into()), ..ReleaseView::default() };
+        assert!(release_text(&release).contains(&format!("Release notes and downloads: {page}")));
+    }
+
+    #[test]
     fn release_is_shown_with_its_notes_and_the_versions_of_the_others() {
         let operator = |name: &str, program: Option<&str>, fits| OperatorVersion {
             cluster: "family".into(),
@@ -294,6 +309,7 @@ mod tests {
                 notes: vec!["Blocks arrive earlier.".into()],
                 security: true,
                 installation: Installation::Command { command },
+                page: None,
             }),
             signed_by: Some("RWTq".into()),
             operators: vec![

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use hearth_home::folder::DataFolder;
 use hearth_monitor::lifetime::stop_reason;
-use hearth_update::{Disk, Manager, Next, ProgramFiles, Publisher, this_version};
+use hearth_update::{
+    Disk, Manager, Next, ProgramFiles, Publisher, Repository, repository_to_check, this_version,
+};
 use tokio_util::sync::CancellationToken;
 
 use crate::runner::RunnerKind;
@@ -43,6 +45,8 @@ impl From<CancellationToken> for Control {
 pub struct Updates {
     pub(crate) files: Arc<ProgramFiles>,
     pub(crate) publisher: Option<Publisher>,
+    /// Where a build without publisher keys learns of releases.
+    pub(crate) repository: Option<Repository>,
     /// Owner of the programs, if the node must not replace them.
     pub(crate) manager: Option<Manager>,
     /// Whether the owner has turned them off.
@@ -57,6 +61,7 @@ impl Updates {
     pub fn new(program: PathBuf, data_folder: &Path) -> Self {
         Self {
             publisher: Publisher::of_this_build(),
+            repository: repository_to_check(),
             manager: Manager::of_program(&program),
             is_off: false,
             files: Arc::new(ProgramFiles::new(program, data_folder, Disk::default())),
@@ -69,7 +74,7 @@ impl Updates {
     /// The same without a publisher. The node then leaves its program as it is.
     #[must_use]
     pub fn turned_off(self) -> Self {
-        Self { publisher: None, manager: Some(Manager::OtherUser), is_off: true, ..self }
+        Self { publisher: None, repository: None, manager: Some(Manager::OtherUser), is_off: true, ..self }
     }
 
     /// Path of the program.

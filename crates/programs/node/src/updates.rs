@@ -114,7 +114,8 @@ impl UpdateTask {
         let publisher = updates.publisher.clone();
         let memory = updates.files.load();
         let replaces = updates.manager.is_none();
-        let updater = Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms);
+        let updater = Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms)
+            .or_repository(updates.repository.clone());
         node.update_trial.set_running(trial::earlier_version_can_return(&updater));
         Self {
             updater,
@@ -167,9 +168,15 @@ impl UpdateTask {
             return Err(UiError::new(ErrorCode::Busy, None));
         }
         let installs = matches!(choice, UpdateChoice::AtGoodTime | UpdateChoice::Now);
-        if installs && self.updates.manager.is_some() && self.updater.installed().is_none() {
-            return Err(UiError::value_refused(text!("update.byHand")));
+        if installs && self.updater.installed().is_none() {
+            if let Some(release) = self.updater.unsigned_release() {
+                return Err(UiError::value_refused(text!("update.unsigned.byHand", page = release.page)));
+            }
+            if self.updates.manager.is_some() {
+                return Err(UiError::value_refused(text!("update.byHand")));
+            }
         }
+
         self.step(match choice {
             UpdateChoice::Check => Input::Check,
             UpdateChoice::AtGoodTime => Input::Update(Timing::GoodTime),

@@ -2798,7 +2798,7 @@ export type OperatorVersion = {
   name: string,
   /** Program and version; `None` if they are not known. */
   program: string | null,
-  /** Whether it works together with the newest release, or with this version if there is none. */
+  /** Whether it works together with the newest signed release, or with this version if there is none. */
   fits: Fit, };
 
 export type OtherPart = {
@@ -3200,7 +3200,9 @@ export type ReleaseView = { version: string,
   /** Whether it supports a network upgrade that this version does not. */
   has_next_fork: boolean,
   /** How it is installed. */
-  installation: Installation, };
+  installation: Installation,
+  /** Web page of an unsigned release. The node knows only its version, and doesn't install it. */
+  page?: string, };
 
 export type RemoveChannelRequest = {
   /** Number of the channel. */

@@ -83,6 +83,10 @@ pub struct ReleaseView {
     pub has_next_fork: bool,
     /// How it is installed.
     pub installation: Installation,
+    /// Web page of an unsigned release. The node knows only its version, and doesn't install it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub page: Option<String>,
 }
 
 /// Way in which a release is installed.
@@ -111,7 +115,7 @@ pub struct OperatorVersion {
     pub name: String,
     /// Program and version; `None` if they are not known.
     pub program: Option<String>,
-    /// Whether it works together with the newest release, or with this version if there is none.
+    /// Whether it works together with the newest signed release, or with this version if there is none.
     pub fits: Fit,
 }
 

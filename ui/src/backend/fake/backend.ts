@@ -123,6 +123,7 @@ export class FakeBackend implements Backend {
       info: () =>
         Promise.resolve({
           version: this.world.appVersion,
+          server_install_command: this.world.serverInstallCommand,
           log: "/home/sam/.local/state/hearth/hearth.log",
           practice: this.world.practice,
           server: this.world.server,

@@ -11,7 +11,7 @@ import { FakeSharedStake, SHORTFALL, type SharedScene } from "./shared-stake";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
 import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
-import { INSTALLED, RELEASE } from "./updates";
+import { INSTALLED, RELEASE, UNSIGNED_RELEASE } from "./updates";
 import { beacon, friends, guild, HOODI, MAINNET, pubkeyOf, type World } from "./world";
 
 const MINUTE = 60_000;
@@ -197,11 +197,19 @@ export const SCENARIOS = {
   release: (world: World) => {
     world.updates = RELEASE;
   },
+  "unsigned-release": (world: World) => {
+    world.updates = UNSIGNED_RELEASE;
+  },
   installed: (world: World) => {
     [world.updates, world.appVersion] = [INSTALLED, "0.2.0"];
   },
   empty: (world: World) => {
     world.clusters = [];
+  },
+  "published-app": (world: World) => {
+    world.clusters = [];
+    world.serverInstallCommand =
+      "curl -fLO https://git.example/owner/name/releases/download/v0.1.0/hearth.deb && sudo apt install ./hearth.deb";
   },
   "keys-replaced": (world: World) => {
     past(world);

@@ -50,6 +50,21 @@ export const INSTALLED: UpdatesView = {
   },
 };
 
+/** What a build without publisher keys knows about that release. */
+export const UNSIGNED_RELEASE: UpdatesView = {
+  ...UP_TO_DATE,
+  state: { kind: "available" },
+  signed_by: null,
+  release: {
+    version: "0.2.0",
+    notes: [],
+    security: false,
+    has_next_fork: false,
+    installation: { kind: "by_hand" },
+    page: "https://git.example/owner/name/releases/tag/v0.2.0",
+  },
+};
+
 /** State after a decision. The fake never restarts. */
 export function decide(updates: UpdatesView, choice: UpdateChoice, nowMs: number): UpdatesView {
   switch (choice) {

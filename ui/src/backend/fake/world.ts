@@ -152,6 +152,7 @@ export class World {
   updates: UpdatesView = UP_TO_DATE;
   /** Version of the desktop app. */
   appVersion = "0.1.0";
+  serverInstallCommand: string | null = null;
   practice: PracticeKind | null = null;
   server: string | null = null;
   restartNeeded = false;

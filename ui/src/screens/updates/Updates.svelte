@@ -7,6 +7,7 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Facts from "../../components/Facts.svelte";
   import Notice from "../../components/Notice.svelte";
+  import WebLink from "../../components/WebLink.svelte";
   import { ago } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
@@ -23,6 +24,7 @@
   const updates = $derived(node.view?.node.updates ?? null);
   const kind = $derived(updates?.state.kind ?? "unavailable");
   const byItself = $derived(updates?.release?.installation.kind === "by_itself");
+  const isUnsigned = $derived(updates?.release?.page !== undefined);
   /** Nodes of earlier versions report neither of the two. */
   const signedBy = $derived(updates?.signed_by ?? null);
   const previews = $derived(updates?.previews ?? null);
@@ -43,10 +45,15 @@
       <p role="status" class="lead">{updateSentence(updates.state, updates.release?.version ?? "", node.nowMs)}</p>
       {#if (updates.turn ?? null) !== null}<p>{updates.turn}</p>{/if}
       {#if updates.problem !== null}<Notice tone="warning" announced={false}><p>{updates.problem}</p></Notice>{/if}
-      {#if updates.release !== null}<Release
-          release={updates.release}
-          installed={isInstalled(updates.state, updates.release.version)}
-        />{/if}
+      {#if updates.release !== null}
+        {@const installed = isInstalled(updates.state, updates.release.version)}
+        {#if updates.release.page === undefined}
+          <Release release={updates.release} {installed} />
+        {:else}
+          {#if !installed}<p>{t("updates.unsigned")}</p>{/if}
+          <WebLink url={updates.release.page} label={t("updates.releasePage")} />
+        {/if}
+      {/if}
       <div class="buttons">
         {#if open}
           <Button
@@ -69,7 +76,7 @@
             {kind === "installed" || kind === "waiting" ? t("updates.restartNow") : t("updates.now")}
           </Button>
         {/if}
-        {#if (kind === "available" && byItself) || updates.undone !== null}
+        {#if (kind === "available" && (byItself || isUnsigned)) || updates.undone !== null}
           <Button
             kind="quiet"
             disabled={decision.busy}

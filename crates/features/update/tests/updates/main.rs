@@ -9,6 +9,7 @@
 
 mod keys;
 mod trust;
+mod unsigned;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,7 +37,8 @@ const BEFORE: Before = Before { duties: true, epoch_ms: 384_000 };
 
 /// Script that prints a version, as the program does.
 fn program(version: &Version) -> String {
-    format!("#!/bin/sh\necho hearth {version}\n")
+    let commit = if *version == OLD { "" } else { "'(1a2b3c4d5)'" };
+    format!("#!/bin/sh\necho hearth {commit} {version}\n")
 }
 
 fn download(url: &str, name: &str, content: &str) -> Download {

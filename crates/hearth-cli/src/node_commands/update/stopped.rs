@@ -12,7 +12,7 @@ use hearth_node::{Updates, updates_without_node};
 use hearth_settings::Settings;
 use hearth_update::{
     Before, Disk, Input, Manager, Memory, Moment, ProgramFiles, Publisher, Timing, Updater, Worker,
-    this_version,
+    repository_to_check, this_version,
 };
 
 use super::{Arguments, decided, shown_as_json, text};
@@ -33,7 +33,7 @@ pub(super) async fn update(arguments: &Arguments, node_runs: bool) -> anyhow::Re
         bail!("the node is not running. Start it, and run this command again");
     }
     let Some(publisher) = Publisher::of_this_build() else {
-        return Ok(decided(arguments, &UpdatesView::default()));
+        return Ok(check_repository(arguments, &program).await);
     };
     if Manager::of_program(&program).is_some() {
         bail!(
@@ -52,6 +52,32 @@ pub(super) async fn update(arguments: &Arguments, node_runs: bool) -> anyhow::Re
         ProgramFiles::new(program, record, Disk::default()).keep();
     }
     Ok(shown_as_json(arguments, &updates))
+}
+
+/// Shows the newest release to the owner of a build without publisher keys. Writes nothing.
+async fn check_repository(arguments: &Arguments, program: &Path) -> ExitCode {
+    let Some(repository) = repository_to_check() else {
+        return decided(arguments, &UpdatesView::default());
+    };
+
+    let folder = arguments.node.folder();
+    let files = Arc::new(ProgramFiles::new(program.to_owned(), &folder, Disk::default()));
+    let memory = Memory { skipped: files.load().skipped, ..Memory::default() };
+    let moment = current_moment(arguments);
+    let mut updater =
+        Updater::new(this_version(), None, false, memory, moment.now_ms).or_repository(Some(repository));
+    Worker::new(files, None).settle(&mut updater, &moment, Input::Check).await;
+
+    let found = updates_without_node(&updater, &Updates::new(program.to_owned(), &folder));
+    if !arguments.node.json {
+        output::line(text(&found, moment.now_ms));
+    }
+    shown_as_json(arguments, &found)
+}
+
+fn current_moment(arguments: &Arguments) -> Moment {
+    let previews = Settings::load(&arguments.node.folder()).is_ok_and(|settings| settings.preview_releases);
+    Moment { now_ms: now_ms(), checks: true, previews, is_good: false, before: Before::default() }
 }
 
 /// Whether this command may change the record of a stopped node. That of a newer version stays as it is, and the user of
@@ -79,9 +105,7 @@ async fn install(
     let now_ms = now_ms();
     let mut updater = Updater::new(this_version(), publisher.clone(), true, files.load(), now_ms);
     let worker = Worker::new(files, publisher);
-    let settings = Settings::load(&arguments.node.folder());
-    let previews = settings.is_ok_and(|settings| settings.preview_releases);
-    let moment = Moment { now_ms, checks: true, previews, is_good: false, before: Before::default() };
+    let moment = current_moment(arguments);
     worker.settle(&mut updater, &moment, Input::Check).await;
     let found = updates_without_node(&updater, &Updates::new(program.to_owned(), record));
     if !arguments.node.json {

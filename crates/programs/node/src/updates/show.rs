@@ -3,7 +3,7 @@
 use hearth_api::text::plain;
 use hearth_api::updates::{Fit, Installation, OperatorVersion, ReleaseView, UpdateState, UpdatesView};
 use hearth_api::view::{NodeView, OperatorStatus};
-use hearth_update::{Manifest, Phase, Updater, this_system};
+use hearth_update::{Manifest, Phase, UnsignedRelease, Updater, this_system};
 
 use crate::control::Updates;
 
@@ -15,9 +15,10 @@ const PERCENT_STEP: u8 = 5;
 /// State of the updates.
 pub(super) fn updates(updater: &Updater, updates: &Updates, view: &NodeView) -> UpdatesView {
     let release = updater.release();
+    let unsigned = updater.unsigned_release().map(unsigned_release_view);
     UpdatesView {
         state: state(updater, view),
-        release: release.map(|release| release_view(release, updates)),
+        release: release.map(|release| release_view(release, updates)).or(unsigned),
         checking: updater.is_checking(),
         checked_ms: updater.checked_ms(),
         signed_by: updater.signed_by().map(str::to_owned),
@@ -46,8 +47,8 @@ fn state(updater: &Updater, view: &NodeView) -> UpdateState {
         (Phase::Replacing | Phase::Restarting, _) => UpdateState::Restarting,
         (Phase::Idle, Some(version)) => UpdateState::Installed { version: version.to_string() },
         (Phase::Idle, None) if updater.is_skipped() => UpdateState::Skipped,
-        (Phase::Idle, None) if updater.release().is_some() => UpdateState::Available,
-        (Phase::Idle, None) if updater.has_publisher() => UpdateState::Current,
+        (Phase::Idle, None) if updater.offered_version().is_some() => UpdateState::Available,
+        (Phase::Idle, None) if updater.can_check() => UpdateState::Current,
         (Phase::Idle, None) => UpdateState::Unavailable,
     }
 }
@@ -66,6 +67,16 @@ fn release_view(release: &Manifest, updates: &Updates) -> ReleaseView {
                 None => Installation::ByHand,
             },
         },
+        page: None,
+    }
+}
+
+fn unsigned_release_view(release: &UnsignedRelease) -> ReleaseView {
+    ReleaseView {
+        version: release.version.to_string(),
+        installation: Installation::ByHand,
+        page: Some(release.page.clone()),
+        ..ReleaseView::default()
     }
 }
 

@@ -18,6 +18,10 @@ pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView, updates: &Up
     let from_ms = network.unknown_from_ms.unwrap_or(u64::MAX);
     let days = from_ms.saturating_sub(now_ms) / DAY;
     let release = updates.release.as_ref().filter(|release| release.has_next_fork);
+
+    // Only a signed manifest says which forks a release supports.
+    let is_signed = updates.signed_by.is_some();
+    let is_recent = updates.checked_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < CHECK_COUNTS_MS);
     Finding {
         cause: Cause::NewRules,
         cluster: None,
@@ -25,7 +29,7 @@ pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView, updates: &Up
             days: days.try_into().unwrap_or(u32::MAX),
             from_ms,
             release: release.map(|release| release.version.clone()),
-            checked: updates.checked_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < CHECK_COUNTS_MS),
+            checked: is_signed && is_recent,
         },
         severity: urgency(now_ms, from_ms),
         verdict: AlertVerdict::bad_if(Some(network.unknown_from_ms.is_some())),

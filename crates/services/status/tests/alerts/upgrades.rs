@@ -15,6 +15,20 @@ fn alert(mut owner: Owner, code: &str) -> Option<Alert> {
     owner.engine.current().into_iter().find(|alert| alert.kind.code() == code)
 }
 
+// Shows: unsigned-release
+#[test]
+fn unsigned_check_says_nothing_about_a_fork() {
+    for release in [None, Some(ReleaseView { version: "2.0.0".into(), ..ReleaseView::default() })] {
+        let mut owner = Owner::of(1);
+        owner.view.network.as_mut().unwrap().unknown_from_ms = Some(FORK_MS);
+        owner.view.node.updates.release = release;
+        owner.view.node.updates.checked_ms = Some(NOW_MS);
+
+        let said = format!("{:?}", alert(owner, "new_rules").unwrap());
+        assert!(said.contains("doesn't know whether"), "{said}");
+    }
+}
+
 #[test]
 fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
     let release =
@@ -30,6 +44,7 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
         owner.view.network.as_mut().unwrap().unknown_from_ms = Some(FORK_MS);
         owner.view.node.updates.release = release;
         owner.view.node.updates.checked_ms = checked_ms;
+        owner.view.node.updates.signed_by = Some("RWTq".into());
         let said = format!("{:?}", alert(owner, "new_rules").unwrap());
         assert!(said.contains("2027-01-15 08:00 UTC") && said.contains(expected), "{said}");
         for advice in ["pays penalties", "exit your validators", "can take weeks"] {
