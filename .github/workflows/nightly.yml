@@ -35,7 +35,7 @@ jobs:
     env:
       FIRST_SEED: ${{ github.run_number }}00000
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: |
@@ -64,7 +64,7 @@ jobs:
     # It may wait an hour for GitHub's rate limit.
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
@@ -72,14 +72,28 @@ jobs:
           cache: other-systems
           save: "false"
       - run: cargo xtask catalogue --only-this-system --out target/newest-clients
+  # `cargo install --git`, from the checkout's own URL, which also works in a private repository.
+  install:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - working-directory: ${{ runner.temp }}
+        run: |
+          cargo install --locked --git "file://$GITHUB_WORKSPACE" --root installed hearth-cli
+          installed/bin/hearth demo --slots 8 --json
   advisories:
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: EmbarkStudios/cargo-deny-action@v2
+      - uses: EmbarkStudios/cargo-deny-action@91bf2b620e09e18d6eb78b92e7861937469acedb # v2.0.17
         with:
           rust-version: ${{ env.RUSTUP_TOOLCHAIN }}
           command: check advisories

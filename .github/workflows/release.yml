@@ -1,6 +1,8 @@
-# Programs and packages for each system, as artifacts that a person looks at and publishes. docs/internals/release-manifest.md explains the keys and
-# variables. Without a certificate of Microsoft or Apple, the systems warn about the packages: see installers/README.md.
-# No job restores a cache, because another workflow could have written it.
+# Turns a version tag into a draft release. Run by hand on a branch, it stops before the draft. See installers/README.md.
+#
+# - Each system is built, optionally signed, and installed on its own. The draft gets those that succeed.
+# - A job with a secret or write access compiles nothing, and runs nothing that was built.
+# - No job restores a cache, because another workflow could have written it.
 name: release
 on:
   push:
@@ -8,99 +10,144 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+concurrency: release-${{ github.ref }}
 env:
   # Overrides rust-toolchain.toml, so that a signer can build the same bytes later.
   RUSTUP_TOOLCHAIN: 1.95.0
-  # Without these, the programs never look for updates.
-  HEARTH_UPDATE_URL: ${{ vars.HEARTH_UPDATE_URL }}
-  HEARTH_UPDATE_KEYS: ${{ vars.HEARTH_UPDATE_KEYS }}
+  # The publisher's other values are in installers/publisher.env.
+  HEARTH_REPOSITORY: https://github.com/${{ github.repository }}
 jobs:
-  # Who may read a file, which process has a folder, and where passwords are kept differ from system to system. Linux is tested by .ci/run.
-  tests:
-    strategy:
-      fail-fast: false
-      matrix:
-        system: [windows-latest, macos-latest]
-    runs-on: ${{ matrix.system }}
+  check:
+    runs-on: ubuntu-24.04
+    outputs:
+      version: ${{ steps.check.outputs.version }}
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
-      - run: cargo test --locked --package hearth-signer --package hearth-slashing --package hearth-cluster --package hearth-setup --package hearth-history --package hearth-keystore --package hearth-home --package hearth-runtime --package hearth-monitor --package hearth-ssv-owner --package hearth-obol-node --package hearth-node --package hearth-app
+      - name: Compare the tag with the version
+        id: check
+        run: |
+          version=$(cargo --locked xtask release --check ${TAG:+--tag "$TAG"})
+          echo "version=$version" >>"$GITHUB_OUTPUT"
+        env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
+
   linux:
-    needs: tests
+    needs: check
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { processor: x86_64, runner: ubuntu-latest }
-          - { processor: aarch64, runner: ubuntu-24.04-arm }
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    # The oldest Debian that is supported: what is built here runs on everything newer.
-    container: rust:1.95.0-bookworm
+    # A newer system would raise the glibc version that the binaries need.
+    container:
+      image: rust:1.95.0-bookworm
+      # Reaps the node after the app has detached it.
+      options: --init
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      # The package of Debian 12 is too old for the screens.
-      - uses: actions/setup-node@v7
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 22
           package-manager-cache: false
-      - run: cargo xtask bundle
+      - run: cargo --locked xtask bundle
       - run: installers/linux/try-out.sh target/packages/hearth_*.deb
-      # The command line alone, built from the repository's address.
-      - run: |
-          cargo install --locked --git "https://github.com/${{ github.repository }}" --rev "${{ github.sha }}" --root /tmp/outside hearth-cli
-          cd / && /tmp/outside/bin/hearth demo --slots 8 --json
-      - run: |
-          mkdir -p release/linux-${{ matrix.processor }}
-          cp target/packages/*.deb target/packages/*.rpm target/release/hearth target/release/hearth-app release/linux-${{ matrix.processor }}/
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: linux-${{ matrix.processor }}
-          path: release
+          name: assets-linux-${{ runner.arch }}
+          path: target/packages
           if-no-files-found: error
-  windows:
+          overwrite: true
+
+  windows-build:
+    needs: check
     runs-on: windows-latest
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
-      - uses: actions/setup-node@v7
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 22
           package-manager-cache: false
-      # The newest image of GitHub lacks NSIS.
       - run: choco install nsis --yes --no-progress
-      # The same steps as on Linux with Wine, and file permissions. Installs, updates and removes a development build.
-      - run: cargo xtask windows --installer
-      - run: cargo test --locked --package hearth-app --bins -- --ignored programs_have_no_console_window
-      - run: "cargo test --locked --package hearth-api --lib -- --ignored local::"
-      - run: cargo xtask bundle --windows
+      - run: cargo --locked xtask bundle --windows
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: windows-unsigned
+          path: target/packages
+          if-no-files-found: error
+          overwrite: true
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: windows-files
+          path: target/windows-installer
+          if-no-files-found: error
+          overwrite: true
+
+  windows-sign:
+    needs: [check, windows-build]
+    if: vars.HEARTH_AUTHENTICODE != ''
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: sudo apt-get update && sudo apt-get install --yes nsis
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: windows-files
+          path: target/windows-installer
+      - run: installers/windows/sign.sh "$VERSION" target/windows-installer target/packages
         env:
+          VERSION: ${{ needs.check.outputs.version }}
           HEARTH_AUTHENTICODE: ${{ vars.HEARTH_AUTHENTICODE }}
+          HEARTH_AUTHENTICODE_SECRET: ${{ secrets.HEARTH_AUTHENTICODE_SECRET }}
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: windows-signed
+          path: target/packages
+          if-no-files-found: error
+          overwrite: true
+
+  windows-install:
+    needs: [windows-build, windows-sign]
+    # Signing may be skipped. If it fails, the unsigned installer doesn't take its place.
+    if: ${{ !cancelled() && needs.windows-build.result == 'success' && needs.windows-sign.result != 'failure' }}
+    runs-on: windows-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: ${{ needs.windows-sign.result == 'skipped' && 'windows-unsigned' || 'windows-signed' }}
+          path: target/packages
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-out.ps1
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-paths.ps1
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-service.ps1
-      - run: mkdir -p release/windows-x86_64 && cp target/packages/*.exe release/windows-x86_64/
-        shell: bash
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: windows
-          path: release
+          name: assets-windows
+          path: target/packages
           if-no-files-found: error
-  macos-programs:
-    needs: tests
+          overwrite: true
+
+  macos-build:
+    needs: check
     runs-on: macos-latest
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
-      - uses: actions/setup-node@v7
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 22
           package-manager-cache: false
@@ -109,33 +156,37 @@ jobs:
       - run: cargo build --release --locked --package hearth-cli --package hearth-app
         env:
           HEARTH_SIGNED: ${{ vars.APPLE_SIGNING_IDENTITY && '1' }}
-      - run: cargo test --locked --package hearth-app --bins -- --ignored client_stops_in_time
-        env:
-          HEARTH_PROGRAM: ${{ github.workspace }}/target/release/hearth
+          # As in installers/bundle.json. C libraries would otherwise target the runner's version.
+          MACOSX_DEPLOYMENT_TARGET: "12.0"
+      - run: cargo --locked xtask documents target/release/documents --hearth target/release/hearth
       # An artifact keeps no file modes.
-      - run: tar -cf programs.tar target/release/hearth target/release/hearth-app ui/dist
-      - uses: actions/upload-artifact@v7
+      - run: tar -cf macos.tar target/release/{hearth,hearth-app,documents} ui/dist
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: unsigned-programs
-          path: programs.tar
+          name: macos-files
+          path: macos.tar
           if-no-files-found: error
-  # On another machine, so that no build script of a library meets the certificate.
-  macos:
-    needs: macos-programs
+          overwrite: true
+
+  # Without a certificate, the app gets an ad hoc signature.
+  macos-sign:
+    needs: macos-build
     runs-on: macos-latest
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      # Tauri's bundler asks for the target and the workspace's metadata.
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
-      - uses: actions/setup-node@v7
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 22
           package-manager-cache: false
-      - uses: actions/download-artifact@v8
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          name: unsigned-programs
-      - run: tar -xf programs.tar target/release/hearth target/release/hearth-app ui/dist
+          name: macos-files
+          path: target/download
+      - run: tar -xf target/download/macos.tar target/release/{hearth,hearth-app,documents} ui/dist
       - run: installers/macos/bundle.sh
         env:
           APPLE_SIGNING_IDENTITY: ${{ vars.APPLE_SIGNING_IDENTITY }}
@@ -144,33 +195,114 @@ jobs:
           APPLE_ID: ${{ secrets.APPLE_ID }}
           APPLE_PASSWORD: ${{ secrets.APPLE_PASSWORD }}
           APPLE_TEAM_ID: ${{ secrets.APPLE_TEAM_ID }}
-      - run: installers/macos/try-out.sh target/release/bundle/dmg/*.dmg
-      - run: installers/macos/try-service.sh
-      - run: |
-          folder="release/macos-$(uname -m | sed s/arm64/aarch64/)"
-          mkdir -p "$folder" && cp target/release/bundle/dmg/*.dmg "$folder/"
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: macos
-          path: release
+          name: macos-signed
+          path: target/release/bundle/dmg/*.dmg
           if-no-files-found: error
-  release:
-    needs: [linux, windows, macos]
-    runs-on: ubuntu-latest
+          overwrite: true
+
+  macos-install:
+    needs: macos-sign
+    runs-on: macos-latest
+    timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: macos-signed
+          path: target/packages
+      - run: installers/macos/try-out.sh target/packages/*.dmg
+      - run: installers/macos/try-service.sh
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: assets-macos
+          path: target/packages
+          if-no-files-found: error
+          overwrite: true
+
+  # These two jobs test development builds beyond checks.yml. A failure marks the run, but holds back no package.
+  windows-tests:
+    needs: check
+    runs-on: windows-latest
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
-      - uses: actions/download-artifact@v8
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          pattern: "{linux-*,windows,macos}"
-          path: packages
+          node-version: 22
+          package-manager-cache: false
+      - run: choco install nsis --yes --no-progress
+      # For the installer's license notices.
+      - run: npm ci
+        working-directory: ui
+      - run: cargo --locked xtask windows --installer
+      - run: cargo test --locked --package hearth-app --bins -- --ignored programs_have_no_console_window
+      - run: "cargo test --locked --package hearth-api --lib -- --ignored local::"
+
+  macos-tests:
+    needs: check
+    runs-on: macos-latest
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - run: cargo build --locked --package hearth-cli
+      - run: cargo test --locked --package hearth-app --bins -- --ignored client_stops_in_time
+        env:
+          HEARTH_PROGRAM: ${{ github.workspace }}/target/debug/hearth
+
+  assemble:
+    needs: [check, linux, windows-install, macos-install]
+    if: ${{ !cancelled() && needs.check.result == 'success' }}
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: assets-*
+          path: target/draft/assets
           merge-multiple: true
-      # The signers check and sign this artifact on their own computers.
-      - run: cargo xtask release packages
-      - uses: actions/upload-artifact@v7
+      - run: cargo --locked xtask release target/draft/assets --notes target/draft/notes.md
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: release
-          path: packages
+          path: target/draft
           if-no-files-found: error
+          overwrite: true
+
+  draft:
+    needs: assemble
+    if: ${{ !cancelled() && needs.assemble.result == 'success' && github.ref_type == 'tag' }}
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: release
+          path: target/draft
+      - run: sha256sum --check --strict SHA256SUMS
+        working-directory: target/draft/assets
+      # In a private repository, attestations need GitHub Enterprise Cloud.
+      - if: ${{ !github.event.repository.private }}
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-path: target/draft/assets/*
+      - run: installers/draft-release.sh "$GITHUB_REF_NAME" target/draft/assets target/draft/notes.md
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

@@ -44,7 +44,7 @@ jobs:
       # GitHub promises only 14 GB of free space.
       - name: Delete unused tools of the runner
         run: find /unused -mindepth 2 -delete && df -h .
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
@@ -53,7 +53,7 @@ jobs:
           save: ${{ inputs.cache == inputs.part }}
       # The package of Debian 12 is too old. The everyday tests must pass without Node.js.
       - if: inputs.part != 'everyday'
-        uses: actions/setup-node@v7
+        uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 22
       - name: Download the published test vectors
@@ -76,7 +76,7 @@ jobs:
           # As in .ci/run, so that nothing is built again.
           CARGO_INCREMENTAL: 0
       - if: failure()
-        uses: actions/upload-artifact@v7
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: output-${{ inputs.part }}-${{ runner.arch }}-${{ github.run_attempt }}
           path: target/tests

@@ -3,7 +3,7 @@
 ;   PROGRAMS  folder with all installed files
 ;   OUTPUT    path of the installer
 ;   QUICK     only for development builds, whose best compression takes minutes
-; A signed build also defines:
+; sign.sh also defines:
 ;   SIGN      command that signs the uninstaller, whose path it gets as its last argument
 
 ; Like the programs, the installer has 64 bits, because Wine may run no others. NSIS for Windows builds only 32, which Windows runs as well.

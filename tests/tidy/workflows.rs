@@ -30,7 +30,8 @@ fn workflows_and_signers_use_the_oldest_supported_compiler() {
     assert!(recipe.contains("export RUSTUP_TOOLCHAIN="), "the recipe for signers names no compiler");
     let mut texts = vec![recipe];
     for (name, text) in workflows() {
-        assert!(text.contains("\n  RUSTUP_TOOLCHAIN: "), "{name} would use the newest compiler");
+        let compiles = name != "image.yml" || text.contains("cargo ");
+        assert!(!compiles || text.contains("\n  RUSTUP_TOOLCHAIN: "), "{name} would use the newest compiler");
         texts.push(text);
     }
 
@@ -46,6 +47,17 @@ fn workflows_and_signers_use_the_oldest_supported_compiler() {
 fn no_workflow_excuses_missing_tools() {
     for (name, text) in workflows() {
         assert!(!text.contains("HEARTH_COMPLETE"), "{name}: only .ci/run sets HEARTH_COMPLETE");
+    }
+}
+
+#[test]
+fn actions_are_pinned_by_commit() {
+    let pinned = Regex::new(r"^\./|@[0-9a-f]{40} # v[\d.]+$").unwrap();
+    let prepare = fs::read_to_string(workspace().join(".github/actions/prepare/action.yml")).unwrap();
+    for text in workflows().into_iter().map(|(_, text)| text).chain([prepare]) {
+        for (_, action) in text.lines().filter_map(|line| line.split_once("uses: ")) {
+            assert!(pinned.is_match(action), "a tag can be moved: {action}");
+        }
     }
 }
 

@@ -95,7 +95,7 @@ enum Task {
     /// Write the documents that packages ship: licenses, third-party notices, changelog and man pages.
     #[command(disable_help_flag = true)]
     Documents(Passed),
-    /// Build packages in target/packages: .deb and .rpm for Linux, an installer for Windows.
+    /// Build packages in target/packages: .deb, .rpm and a headless archive for Linux, an installer for Windows.
     Bundle {
         /// Pack development builds of the programs, which is faster.
         #[arg(long)]
@@ -112,7 +112,7 @@ enum Task {
         #[command(flatten)]
         tools: windows::Tools,
     },
-    /// Write the checksums and the list of libraries of a release, and sign it.
+    /// Check a release's tag, and write its checksums, SBOM and notes. See installers/README.md.
     #[command(disable_help_flag = true)]
     Release(Passed),
     /// Build the programs for Windows, run their tests, and use the node as an operator does.

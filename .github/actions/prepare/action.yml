@@ -18,7 +18,7 @@ runs:
     - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt --no-self-update
       shell: bash
     # A repository has 10 GB for caches. So they have only external libraries, and only `main` writes them.
-    - uses: Swatinem/rust-cache@v2
+    - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       with:
         shared-key: ${{ inputs.cache }}
         save-if: ${{ inputs.save == 'true' && github.ref == 'refs/heads/main' }}

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
+use xtask::assets::update_file_name;
 use xtask::compile::in_tools;
 use xtask::steps::{Runner, print_line, root, target_folder};
 
@@ -68,7 +69,7 @@ pub(super) fn build(runner: &mut Runner, compiler: &Path, programs: &Path, debug
     runner.step("Packing the installer", command)?;
     for name in PROGRAMS {
         // Updates replace single programs. They need the same signature.
-        fs::copy(stage.join(name), packages.join(name))?;
+        fs::copy(stage.join(name), packages.join(update_file_name("windows-x86_64", name)))?;
     }
     if !sign(&package)? {
         print_line(

@@ -1,6 +1,6 @@
-//! Packages for Linux: .deb and .rpm with the same files. `.github/workflows/release.yml` builds those for
-//! other systems.
+//! Packages for Linux: a .deb and an .rpm with the same files, and a headless archive.
 
+mod archive;
 mod glibc;
 
 use std::fs;
@@ -13,6 +13,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use xtask::assets::update_file_name;
 use xtask::compile;
 use xtask::prepare;
 use xtask::steps::{Runner, in_ui, output_of, print_line, root, target_folder};
@@ -110,7 +111,14 @@ pub(crate) fn run(prebuilt: Option<PathBuf>, options: Options) -> Result<()> {
         None => build_programs(options.debug)?,
     };
 
-    for package in pack(&programs, &target_folder().join("packages"), options)? {
+    let out = target_folder().join("packages");
+    let [deb, rpm] = pack(&programs, &out, options)?;
+    let archive = archive::pack(&programs.join("hearth"), &out)?;
+    for binary in ["hearth", "hearth-app"] {
+        fs::copy(programs.join(binary), out.join(update_file_name(&system(), binary)))?;
+    }
+
+    for package in [deb, rpm, archive] {
         let bytes = fs::metadata(&package)?.len();
         let name = package.file_name().unwrap_or_default().to_string_lossy();
         print_line(&format!("target/packages/{name}  ({}.{} MB)", bytes / 1_000_000, bytes / 100_000 % 10));
@@ -204,6 +212,10 @@ fn package_manager_version(version: &str) -> String {
 
 fn version() -> &'static str {
     env!("CARGO_PKG_VERSION")
+}
+
+fn system() -> String {
+    format!("linux-{}", std::env::consts::ARCH)
 }
 
 fn script(name: &str) -> PathBuf {

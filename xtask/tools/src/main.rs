@@ -38,7 +38,7 @@ enum Task {
     },
     /// Write the documents that packages ship: licenses, third-party notices, changelog and man pages.
     Documents(documents::Arguments),
-    /// Write the checksums and the list of libraries of a release, and sign it.
+    /// Check a release's tag, and write its checksums, SBOM and notes. See installers/README.md.
     Release(release::Arguments),
     /// Build hearth as a release does, and compare it with a program that another person has built. Needs Linux.
     Reproduce {

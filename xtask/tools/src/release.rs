@@ -1,4 +1,6 @@
-//! Files that belong to a release: a list of all libraries, checksums, and the publisher's signatures.
+//! Completes a folder of packages for a release: SBOM, checksums, notes and, optionally, signatures.
+
+mod notes;
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -10,8 +12,10 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use sha2::{Digest, Sha256};
-use xtask::steps::{Runner, built, cargo, print_line, run_in_terminal};
+use xtask::assets::{self, Asset};
+use xtask::steps::{Runner, built, cargo, print_line, root, run_in_terminal};
 
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 const CHECKSUMS: &str = "SHA256SUMS";
 const LIBRARIES: &str = "libraries.cdx.json";
 /// Beginnings of the files that the signers write. Checksums of an earlier run would be wrong.
@@ -20,28 +24,72 @@ const SIGNED: [&str; 3] = [CHECKSUMS, "signing-key", "updates."];
 /// Options of `cargo xtask release`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Folder of the release, with a subfolder for each system, such as linux-x86_64.
+    /// Folder with the packages of all systems.
     #[arg(default_value = "target/packages")]
     folder: PathBuf,
+    /// Fail unless this Git tag matches the version.
+    #[arg(long)]
+    tag: Option<String>,
+    /// Only check the tag and the changelog, and print the version.
+    #[arg(long, conflicts_with_all = ["notes", "signing"])]
+    check: bool,
+    /// Write the text for the release's page to this file, outside the folder.
+    #[arg(long, value_name = "FILE")]
+    notes: Option<PathBuf>,
     /// Options that sign a test release, after `--`. A real key belongs on a computer without cargo:
     /// docs/internals/release-manifest.md. Default: no signature
     #[arg(last = true)]
     signing: Vec<OsString>,
 }
 
-/// Writes the list of libraries, the checksums and, with a key, the signatures.
-pub(crate) fn run(Arguments { folder, signing }: &Arguments) -> Result<()> {
+pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    let Arguments { folder, signing, .. } = arguments;
+    check_version(VERSION, arguments.tag.as_deref())?;
+    let changelog = fs::read_to_string(root().join("CHANGELOG.md")).context("cannot read CHANGELOG.md")?;
+    let changes = notes::changes(&changelog, VERSION)?;
+    if arguments.check {
+        print_line(VERSION);
+        return Ok(());
+    }
+
+    ensure!(folder.is_dir(), "{} has no packages. Build them: cargo xtask bundle", folder.display());
     let inventory = serde_json::to_vec_pretty(&crate::libraries::sbom()?)?;
     fs::write(folder.join(LIBRARIES), inventory).with_context(|| folder.display().to_string())?;
     let sums = checksums(folder)?;
     fs::write(folder.join(CHECKSUMS), &sums)?;
     print_line(&sums);
+
+    // One system's failure must not hold back the others.
+    let (present, missing): (Vec<Asset>, Vec<Asset>) =
+        assets::list(VERSION)?.into_iter().partition(|asset| folder.join(&asset.file).is_file());
+    for asset in &missing {
+        print_line(&format!("Missing: {}", asset.file));
+    }
+    if let Some(path) = &arguments.notes {
+        let page = notes::render(changes, &present, &missing);
+        fs::write(path, page).with_context(|| format!("cannot write {}", path.display()))?;
+    }
+
     if signing.is_empty() {
-        print_line("Not signed. To sign a release, see docs/internals/release-manifest.md.");
+        print_line("Not signed for self-update, which is optional. See docs/internals/release-manifest.md.");
         return Ok(());
     }
     let files: [&OsStr; 3] = ["sign".as_ref(), "--files".as_ref(), folder.as_os_str()];
     run_tool(files.into_iter().chain(signing.iter().map(OsString::as_os_str)))
+}
+
+fn check_version(version: &str, tag: Option<&str>) -> Result<()> {
+    ensure!(
+        !version.contains('+'),
+        "An image tag can't contain the + in {version}. Change the version in Cargo.toml."
+    );
+
+    let Some(tag) = tag else { return Ok(()) };
+    ensure!(
+        tag.strip_prefix('v') == Some(version),
+        "The tag {tag} doesn't match version {version} in Cargo.toml. Change the version, or use the tag v{version}."
+    );
+    Ok(())
 }
 
 /// Checksums of all files and subfolders in the format of `sha256sum`.
@@ -99,7 +147,30 @@ pub(crate) fn run_tool(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Resu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use xtask::steps::root;
+
+    #[test]
+    fn tag_must_match_the_version() {
+        for (version, tag, is_accepted) in [
+            ("0.3.0", Some("v0.3.0"), true),
+            ("0.3.0", None, true),
+            ("0.3.0-beta.1", Some("v0.3.0-beta.1"), true),
+            ("0.3.0", Some("0.3.0"), false),
+            ("0.3.0", Some("v0.3.1"), false),
+            ("0.3.0", Some("v0.3.0-beta.1"), false),
+            ("0.3.0-beta.1", Some("v0.3.0"), false),
+            ("0.3.0+7", Some("v0.3.0+7"), false),
+        ] {
+            assert_eq!(check_version(version, tag).is_ok(), is_accepted, "{version} {tag:?}");
+        }
+    }
+
+    #[test]
+    fn install_guide_names_every_package() {
+        let guide = fs::read_to_string(root().join("docs/install.md")).unwrap();
+        for asset in assets::list("VERSION").unwrap().iter().filter(|asset| asset.label.is_some()) {
+            assert!(guide.contains(&format!("`{}`", asset.file)), "{}", asset.file);
+        }
+    }
 
     #[test]
     fn checksums_cover_all_packages_and_not_themselves() {
@@ -115,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn no_job_of_a_workflow_has_a_secret_and_compiles() {
+    fn jobs_with_secrets_or_write_access_run_no_library_code() {
         let mut with_secrets = 0;
         for file in fs::read_dir(root().join(".github/workflows")).unwrap() {
             let text = fs::read_to_string(file.unwrap().path()).unwrap();
@@ -127,11 +198,15 @@ mod tests {
                 jobs.last_mut().unwrap().push_str(line);
             }
             assert!(!jobs[0].contains("secrets."), "all jobs have it");
-            for job in jobs.iter().filter(|job| job.contains("secrets.")) {
-                assert!(["cargo ", "npm ", ".ci/run"].iter().all(|command| !job.contains(command)), "{job}");
-                with_secrets += 1;
+
+            for job in jobs.iter().filter(|job| job.contains("secrets.") || job.contains(": write")) {
+                assert!(
+                    ["cargo ", "npm ", ".ci/run", "/try-"].iter().all(|command| !job.contains(command)),
+                    "{job}"
+                );
+                with_secrets += usize::from(job.contains("secrets."));
             }
         }
-        assert_eq!(with_secrets, 1, "the signature for macOS");
+        assert_eq!(with_secrets, 2, "the signing jobs for Windows and macOS");
     }
 }
