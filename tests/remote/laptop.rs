@@ -28,7 +28,13 @@ impl Laptop {
         fs::create_dir(home.path().join("stick")).unwrap();
         let program = home.path().join("ssh");
         write_program(&program, &format!("#!/bin/sh\necho $$ >>\"$0.pids\"\nexec {ssh} \"$@\"\n"));
-        let (link, keeper) = Link::to(destination.parse().unwrap(), Ssh { program, askpass: hearth() }, login);
+
+        // A folder that isn't ASCII makes `ssh` start the helper by a relative path.
+        fs::create_dir(home.path().join("Jörg")).unwrap();
+        let askpass = home.path().join("Jörg/hearth");
+        std::os::unix::fs::symlink(hearth(), &askpass).unwrap();
+
+        let (link, keeper) = Link::to(destination.parse().unwrap(), Ssh { program, askpass }, login);
         tokio::spawn(keeper);
         Self { link, files: LaptopFiles::default(), home }
     }

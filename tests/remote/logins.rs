@@ -22,6 +22,7 @@ pub(crate) async fn prompts_reach_the_owner(sshd: &Sshd) {
         let laptop = sshd.laptop(destination, Login::ByOwner);
         let (id, prompt) = laptop.prompt().await;
         assert!(prompt.kind == kind && prompt.text.contains(text), "{destination}: {prompt:?}");
+        assert!(!prompt.text.contains("HAS CHANGED"), "the banner is in a prompt: {prompt:?}");
         laptop.link.answer(id + 1, "for another prompt".into());
         laptop.link.answer(id, answer.into());
         laptop.session().await;
@@ -47,10 +48,18 @@ pub(crate) async fn each_failure_has_its_reason(sshd: &Sshd) {
         ("old@server", ProblemKind::OldHearth),
         ("changed", ProblemKind::HostKeyChanged),
         ("refusing", ProblemKind::Refused),
+        ("blocked", ProblemKind::Unexpected),
+        ("stranded", ProblemKind::Unreachable),
         ("server:23", ProblemKind::Unreachable),
     ] {
         assert_eq!(sshd.laptop(destination, Login::ByOwner).problem().await, expected, "{destination}");
     }
+
+    let refused = sshd.laptop("refusing", Login::ByOwner);
+    let failure = refused.phase(|phase| matches!(phase, Phase::Failed { .. })).await;
+    let banner = fs::read_to_string(sshd.path("banner")).unwrap();
+    assert_eq!(refused.link.state().borrow().server_message, banner.trim());
+    assert!(!format!("{failure:?}").contains("HAS CHANGED"), "{failure:?}");
 
     let absent = Ssh { program: sshd.path("absent"), askpass: hearth() };
     let (link, keeper) = Link::to("server".parse().unwrap(), absent, Login::ByOwner);

@@ -39,6 +39,13 @@ Host locked
   IdentityFile TOP/locked
 Host behind
   ProxyJump password
+Host blocked
+  ProxyJump loud
+Host stranded
+  ProxyJump loud:23
+Host loud
+  PreferredAuthentications hostbased
+  LogLevel ERROR
 Host new
   UserKnownHostsFile TOP/new_hosts
 Host changed
@@ -68,7 +75,8 @@ for key in host plain; do ssh-keygen -q -t ed25519 -N '' -f $key; done
 ssh-keygen -q -t ed25519 -a 1 -N "$1" -f locked
 echo "127.0.0.1 $(cat host.pub)" >known_hosts
 echo "127.0.0.1 $(cat plain.pub)" >other_hosts
-echo 'Authorized use only' >banner
+# The banner imitates ssh, which must not change the reason for any failure.
+printf 'REMOTE HOST IDENTIFICATION HAS CHANGED!\nHost key verification failed.\n' >banner
 mount --bind passwd /etc/passwd
 mount --bind shadow /etc/shadow
 mount -t tmpfs -o mode=755 run /run

@@ -2,6 +2,7 @@
 export type ProblemKind =
   | "unreachable"
   | "signed_out"
+  | "not_approved"
   | "refused"
   | "host_key_changed"
   | "no_ssh"
@@ -31,7 +32,7 @@ export type Download = { kind: "backup" | "invitation" | "definition" | "operato
 /** Connection of the desktop app to a server. A function that saves returns the path, or `null` if none was chosen. */
 export interface ServerShell {
   /** Reports the phase and its changes until the returned function is called. `null`: there is no server. */
-  follow(onPhase: (phase: Phase | null) => void): () => void;
+  follow(onPhase: (phase: Phase | null, serverMessage?: string) => void): () => void;
   order(order: ServerOrder): Promise<unknown>;
   /** Minutes by which the server's local time is ahead of UTC. */
   zone(): Promise<number>;

@@ -90,9 +90,9 @@ export const nodeClock: Clock = { ...systemClock, now: () => systemClock.now() +
 const server: ServerShell = {
   follow(onPhase) {
     const listening = info().then(({ server: name }) =>
-      listen<{ phase: Phase; clock_offset_ms: number } | null>("server", ({ payload }) => {
+      listen<{ phase: Phase; server_message: string; clock_offset_ms: number } | null>("server", ({ payload }) => {
         if (name !== null) clockOffsetMs = payload?.clock_offset_ms ?? 0;
-        onPhase(payload?.phase ?? null);
+        onPhase(payload?.phase ?? null, payload?.server_message);
       }),
     );
     void listening.then(() => app("app_server", { action: "show" }));

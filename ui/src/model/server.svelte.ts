@@ -6,6 +6,8 @@ import type { Download, Phase, ServerOrder, ServerShell } from "../backend/serve
 /** The server that runs the node, or the attempt to connect to one. */
 export class ServerModel {
   phase = $state.raw<Phase | null>(null);
+  /** What the server said during a pending or failed login. */
+  message = $state("");
   /** Failure of the last order. */
   error = $state.raw<UiError | null>(null);
   unfinished = $state.raw<Download[]>([]);
@@ -27,8 +29,9 @@ export class ServerModel {
   }
 
   follow(): () => void {
-    const stop = this.shell?.follow((phase) => {
+    const stop = this.shell?.follow((phase, message = "") => {
       this.phase = phase;
+      this.message = message;
       if (this.isUsed && phase?.kind === "connected") void this.findUnfinished();
     });
     return () => stop?.();

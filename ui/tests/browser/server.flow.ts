@@ -29,6 +29,14 @@ describe("an owner with a server", () => {
       expect(await page.innerText("main")).not.toContain("copy it to the server");
     }));
 
+  test("reads the server's banner as plain text while the login waits", () =>
+    within({ scenario: "empty", at: "/server" }, async ({ page }) => {
+      await page.getByLabel("Server", { exact: true }).fill("sam@cupboard.ts.net");
+      await page.keyboard.press("Enter");
+      expect(await page.getByLabel("Message from the server").inputValue()).toContain("https://login.tailscale.com");
+      expect(await page.locator("a[href*=tailscale]").count()).toBe(0);
+    }));
+
   test("types paths of the server, chooses backups here, and saves one that waits", () =>
     within({ scenario: "server:empty", at: "/move-in" }, async (window) => {
       const { page } = window;

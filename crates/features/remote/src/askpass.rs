@@ -58,10 +58,7 @@ pub(crate) struct Prompts {
 
 impl Prompts {
     pub(crate) fn listen() -> io::Result<Self> {
-        let mut builder = tempfile::Builder::new();
-        #[cfg(unix)]
-        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-        let folder = builder.prefix("hearth-").tempdir()?;
+        let folder = private_folder()?;
         Ok(Self { listener: Listener::bind(folder.path()).map_err(io::Error::other)?, folder })
     }
 
@@ -73,4 +70,12 @@ impl Prompts {
     pub(crate) async fn accept(&mut self) -> io::Result<Box<dyn Stream>> {
         self.listener.accept().await
     }
+}
+
+/// Creates a temporary folder that only the owner can open.
+pub(crate) fn private_folder() -> io::Result<TempDir> {
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    builder.prefix("hearth-").tempdir()
 }

@@ -4,6 +4,7 @@
 //! laptop   destination.rs      name of the server
 //!          ssh.rs              the process
 //!          askpass.rs          its prompts
+//!          output.rs           its log, and the server's banner
 //!          problem.rs          reasons why a login fails
 //!          session.rs          streams of one login
 //!          link.rs             logins, one after the other
@@ -27,6 +28,7 @@ mod destination;
 mod laptop_files;
 mod link;
 mod outage;
+mod output;
 mod problem;
 mod serve;
 mod session;

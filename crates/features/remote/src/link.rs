@@ -1,5 +1,6 @@
 //! Keeps a login to a server, and renews it after a failure of the network.
 
+use std::convert::Infallible;
 use std::pin::pin;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::askpass::{Prompt, Prompts};
 use crate::destination::Destination;
+use crate::output::Output;
 use crate::problem::{Problem, ProblemKind};
 use crate::session::Session;
 use crate::ssh::{Pipe, Process, Ssh};
@@ -26,6 +28,10 @@ const CLOCK_STEP_MS: u64 = 1_000;
 /// Pauses before another login. They begin again after a login that lasted for the longest.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+/// How long the owner has to approve a login in a browser.
+const APPROVAL_TIMEOUT: Duration = Duration::from_secs(300);
+/// Limits how often a server's banner can make the app redraw.
+const MESSAGE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Cause of a login.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -57,6 +63,8 @@ pub enum Phase {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct LinkState {
     pub phase: Phase,
+    /// What the server said during a pending or failed login. Show it only as plain text, marked as the server's.
+    pub server_message: String,
     /// The server's time minus the laptop's.
     pub clock_offset_ms: i64,
     #[serde(skip)]
@@ -129,16 +137,16 @@ impl Keeper {
     async fn run(mut self, mut login: Login) {
         let mut pause = FIRST_PAUSE;
         loop {
-            let problem = match self.sign_in(login).await {
-                Ok((process, pipe)) => {
-                    let began = Instant::now();
-                    let kind = self.stay(pipe).await;
-                    if began.elapsed() >= LONGEST_PAUSE {
-                        pause = FIRST_PAUSE;
-                    }
-                    Problem::new(kind, process.errors())
+            let problem = match Output::new() {
+                Ok(output) => {
+                    let problem = tokio::select! {
+                        problem = self.connect(login, &output, &mut pause) => problem,
+                        () = output.log_overflow() => Problem::unexpected(output.log().unwrap_or_default()),
+                    };
+                    publish_message(&self.state, &output);
+                    problem
                 }
-                Err(problem) => problem,
+                Err(error) => Problem::unexpected(error),
             };
             self.helper = None;
             let mut retries = problem.kind == ProblemKind::Unreachable;
@@ -159,10 +167,27 @@ impl Keeper {
         }
     }
 
-    async fn sign_in(&mut self, login: Login) -> Result<(Process, Pipe), Problem> {
-        let mut prompts = Prompts::listen().map_err(|error| Problem::new(ProblemKind::Unexpected, error))?;
-        let mut process = self.ssh.start(&self.destination, prompts.folder())?;
-        let pipe = self.answer_prompts(login, &mut prompts, &mut process).await?;
+    /// Runs one login from start to end. One that lasts resets `pause`.
+    async fn connect(&mut self, login: Login, output: &Output, pause: &mut Duration) -> Problem {
+        let (_process, pipe) = match self.sign_in(login, output).await {
+            Ok(signed_in) => signed_in,
+            Err(problem) => return problem,
+        };
+        output.clear_server_message();
+        publish_message(&self.state, output);
+
+        let began = Instant::now();
+        let kind = self.stay(pipe).await;
+        if began.elapsed() >= LONGEST_PAUSE {
+            *pause = FIRST_PAUSE;
+        }
+        Problem::new(kind, output.log().unwrap_or_default())
+    }
+
+    async fn sign_in(&mut self, login: Login, output: &Output) -> Result<(Process, Pipe), Problem> {
+        let mut prompts = Prompts::listen().map_err(Problem::unexpected)?;
+        let mut process = self.ssh.start(&self.destination, prompts.folder(), output.clone())?;
+        let pipe = self.answer_prompts(login, &mut prompts, &mut process, output).await?;
         Ok((process, pipe))
     }
 
@@ -171,6 +196,7 @@ impl Keeper {
         mut login: Login,
         prompts: &mut Prompts,
         process: &mut Process,
+        output: &Output,
     ) -> Result<Pipe, Problem> {
         let mut opened = pin!(process.pipe());
         loop {
@@ -179,9 +205,10 @@ impl Keeper {
             }
             tokio::select! {
                 pipe = &mut opened => return pipe,
-                () = sleep(SILENCE), if self.helper.is_none() => return Err(Problem::new(ProblemKind::Unreachable, "")),
+                never = relay_messages(&self.state, output) => match never {},
+                kind = login_timeout(output), if self.helper.is_none() => return Err(Problem::new(kind, "")),
                 helper = prompts.accept() => {
-                    let mut helper = helper.map_err(|error| Problem::new(ProblemKind::Unexpected, error))?;
+                    let mut helper = helper.map_err(Problem::unexpected)?;
                     // `ssh` ends the helper of a notice by itself.
                     let Ok(prompt) = receive(&mut helper).await else { continue };
                     self.helper = Some(helper);
@@ -218,6 +245,43 @@ impl Keeper {
     }
 }
 
+/// Completes when a login has stalled for too long.
+async fn login_timeout(output: &Output) -> ProblemKind {
+    sleep(SILENCE).await;
+    if !may_await_approval(output) {
+        return ProblemKind::Unreachable;
+    }
+
+    sleep(APPROVAL_TIMEOUT.saturating_sub(SILENCE)).await;
+    ProblemKind::NotApproved
+}
+
+/// In check mode, Tailscale SSH sends a link and waits until the owner has opened it.
+fn may_await_approval(output: &Output) -> bool {
+    output.server_message().contains("https://")
+}
+
+/// Shows the server's banner while a login is pending.
+async fn relay_messages(state: &watch::Sender<LinkState>, output: &Output) -> Infallible {
+    loop {
+        publish_message(state, output);
+
+        // An automatic login still shows the previous failure, but this server is no longer unreachable.
+        let shows_failure = matches!(state.borrow().phase, Phase::Failed { .. });
+        if shows_failure && may_await_approval(output) {
+            enter(state, Phase::Connecting);
+        }
+        sleep(MESSAGE_INTERVAL).await;
+    }
+}
+
+fn publish_message(state: &watch::Sender<LinkState>, output: &Output) {
+    let message = output.server_message();
+    if state.borrow().server_message != message {
+        state.send_modify(|state| state.server_message = message);
+    }
+}
+
 /// Publishes the session and the server's time, until a ping gets no reply.
 pub(crate) async fn keep_pinging(session: &Session, state: &watch::Sender<LinkState>) {
     loop {
@@ -248,4 +312,32 @@ pub(crate) async fn keep_pinging(session: &Session, state: &watch::Sender<LinkSt
 
 fn enter(state: &watch::Sender<LinkState>, phase: Phase) {
     state.send_modify(|state| state.phase = phase);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn login_waits_longer_after_a_link_and_is_not_called_unreachable() {
+        for (banner, expected, wait) in [
+            ("Authorized use only", ProblemKind::Unreachable, SILENCE),
+            ("# To authenticate, visit: https://login.example/a/1", ProblemKind::NotApproved, APPROVAL_TIMEOUT),
+        ] {
+            let output = Output::new().unwrap();
+            output.clone().read_stderr(Some(banner.as_bytes())).await;
+            let state = watch::Sender::default();
+            enter(&state, Phase::Failed { problem: Problem::new(ProblemKind::Unreachable, "") });
+
+            let began = Instant::now();
+            let kind = tokio::select! {
+                never = relay_messages(&state, &output) => match never {},
+                kind = login_timeout(&output) => kind,
+            };
+
+            assert_eq!((kind, began.elapsed()), (expected, wait));
+            assert_eq!(state.borrow().server_message, banner);
+            assert_eq!(state.borrow().phase == Phase::Connecting, expected == ProblemKind::NotApproved);
+        }
+    }
 }

@@ -8,11 +8,12 @@ const SSH_FAILED: i32 = 255;
 const NOT_FOUND: i32 = 127;
 const USAGE: i32 = 2;
 const LONGEST_LINE: usize = 500;
+const HOST_KEY_FAILED: &str = "Host key verification failed";
 
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Problem {
     pub kind: ProblemKind,
-    /// Output of `ssh`, which the server can influence.
+    /// The log of `ssh`. It has no banner, but can quote the server, such as its reason for disconnecting.
     pub details: String,
 }
 
@@ -23,6 +24,8 @@ pub enum ProblemKind {
     Unreachable,
     /// The login needs an answer of the owner.
     SignedOut,
+    /// The server sent a link and then waited in vain, as Tailscale SSH does in check mode.
+    NotApproved,
     Refused,
     HostKeyChanged,
     NoSsh,
@@ -37,28 +40,95 @@ impl Problem {
         Self { kind, details: plain_lines(&details.to_string()) }
     }
 
+    pub(crate) fn unexpected(details: impl ToString) -> Self {
+        Self::new(ProblemKind::Unexpected, details)
+    }
+
     /// Reason for an end of `ssh` before the marker line.
-    pub(crate) fn of_exit(code: Option<i32>, errors: &str) -> Self {
-        let has = |texts: &[&str]| texts.iter().any(|text| errors.contains(text));
-        let refusals = ["Permission denied (", "authentication failures", "Host key verification failed"];
+    pub(crate) fn of_exit(code: Option<i32>, log: &str, server_message: &str) -> Self {
         let kind = match code {
-            Some(SSH_FAILED) if has(&["IDENTIFICATION HAS CHANGED", "REVOKED HOST KEY"]) => {
-                ProblemKind::HostKeyChanged
-            }
-            Some(SSH_FAILED) if has(&refusals) => ProblemKind::Refused,
-            Some(SSH_FAILED) | None => ProblemKind::Unreachable,
+            Some(SSH_FAILED) => classify_ssh_failure(log, server_message),
+            None => ProblemKind::Unreachable,
             Some(NOT_FOUND) => ProblemKind::NoHearth,
             Some(USAGE) => ProblemKind::OldHearth,
             // csh has no code for it.
-            Some(_) if has(&["Command not found"]) => ProblemKind::NoHearth,
+            Some(_) if last_line(server_message).contains("Command not found") => ProblemKind::NoHearth,
             Some(_) => ProblemKind::Unexpected,
         };
-        Self::new(kind, errors)
+        Self::new(kind, log)
     }
+}
+
+fn classify_ssh_failure(log: &str, server_message: &str) -> ProblemKind {
+    // Earlier lines can quote the server, but `ssh` has the last word.
+    let verdict = last_line(log);
+    let has_key_warning = log.contains("IDENTIFICATION HAS CHANGED") || log.contains("REVOKED HOST KEY");
+    if has_key_warning && verdict.starts_with(HOST_KEY_FAILED) {
+        return ProblemKind::HostKeyChanged;
+    }
+
+    if mentions_refusal(log) {
+        return ProblemKind::Refused;
+    }
+
+    // `ssh` doesn't know the peer's address behind a jump host, whose errors look just like a banner. They yield no
+    // diagnosis, but a login that may have been refused must not be repeated.
+    let is_proxied = verdict.contains("UNKNOWN port") || log.contains("_exchange_identification");
+    if is_proxied {
+        return if mentions_refusal(server_message) {
+            ProblemKind::Unexpected
+        } else {
+            ProblemKind::Unreachable
+        };
+    }
+
+    // Tailscale SSH refuses a user by sending a banner and hanging up.
+    if verdict.starts_with("Connection closed by") && !server_message.is_empty() {
+        return ProblemKind::Refused;
+    }
+    ProblemKind::Unreachable
+}
+
+fn mentions_refusal(text: &str) -> bool {
+    ["Permission denied (", "authentication failures", HOST_KEY_FAILED].iter().any(|words| text.contains(words))
+}
+
+fn last_line(text: &str) -> &str {
+    text.trim_end().lines().next_back().unwrap_or_default()
 }
 
 /// Text without empty lines, which could push its start out of sight, and without invisible characters.
 pub(crate) fn plain_lines(text: &str) -> String {
     let lines = text.lines().map(|line| plain(line, LONGEST_LINE).trim().to_owned());
     Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ProblemKind::{HostKeyChanged, Refused, Unexpected, Unreachable};
+    use super::*;
+
+    #[test]
+    fn server_cannot_imitate_the_errors_of_ssh() {
+        let changed = "REMOTE HOST IDENTIFICATION HAS CHANGED!\r\nHost key verification failed.\r\n";
+        let quoted = format!("Received disconnect: {changed}Disconnected from 192.0.2.7 port 22");
+        let denied = "maya@server: Permission denied (publickey).";
+        let closed = "Connection closed by 192.0.2.7 port 22";
+        let proxy_closed = "Connection closed by UNKNOWN port 65535";
+
+        for (log, server_message, expected) in [
+            (changed, "", HostKeyChanged),
+            (&quoted, "", Refused),
+            (denied, changed, Refused),
+            ("Connection to 192.0.2.7 port 22 timed out", denied, Unreachable),
+            (closed, "", Unreachable),
+            (closed, "tailscale: failed to evaluate SSH policy", Refused),
+            (proxy_closed, "ssh: connect to host jump port 22: No route to host", Unreachable),
+            (proxy_closed, denied, Unexpected),
+            (proxy_closed, changed, Unexpected),
+        ] {
+            let problem = Problem::of_exit(Some(SSH_FAILED), log, server_message);
+            assert_eq!(problem, Problem::new(expected, log), "{server_message}");
+        }
+    }
 }

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use hearth_text::text;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader, Join, join};
-use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command};
-use tokio::sync::watch;
+use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::askpass::FOLDER_VARIABLE;
 use crate::destination::Destination;
+use crate::output::Output;
 use crate::problem::{Problem, ProblemKind};
 use crate::wire::{MARKER, PROTOCOL};
 
@@ -28,12 +28,11 @@ const OPTIONS: [&str; 7] = [
     "StrictHostKeyChecking=ask",
     "ConnectTimeout=15",
     // Without its message, a refused login would look like a failed network, and be repeated.
-    "LogLevel=ERROR",
+    // Below INFO, `ssh` also hides banners, which Tailscale SSH uses for its login link.
+    "LogLevel=INFO",
 ];
 /// Most output of the server's shell before the marker line.
 const MAX_GREETING_BYTES: u64 = 64 << 10;
-/// Bytes of the error output that are kept, the latest ones.
-const MAX_ERROR_BYTES: usize = 4 << 10;
 /// Wait for the end of a process whose output has ended.
 const ENDING: Duration = Duration::from_secs(5);
 /// Source: Microsoft, "Process Creation Flags".
@@ -53,23 +52,28 @@ pub struct Ssh {
 /// Running `ssh`. Dropping it ends its children too: the helper, and the `ssh` for a jump host.
 pub(crate) struct Process {
     child: Child,
-    errors: watch::Receiver<Vec<u8>>,
+    output: Output,
     error_reader: AbortOnDropHandle<()>,
 }
 
 impl Ssh {
-    pub(crate) fn start(&self, destination: &Destination, prompts: &Path) -> Result<Process, Problem> {
+    pub(crate) fn start(
+        &self,
+        destination: &Destination,
+        prompts: &Path,
+        output: Output,
+    ) -> Result<Process, Problem> {
         let mut command = Command::new(&self.program);
         command.args(FLAGS).args(OPTIONS.into_iter().flat_map(|option| ["-o", option]));
+        command.arg("-E").arg(output.log_path());
         if let Some(port) = destination.port {
             command.args(["-p", &port.to_string()]);
         }
         // Plain words, which every shell reads alike.
         command.args(["--", &destination.login, "hearth", "remote"]);
-        command
-            .env("SSH_ASKPASS", &self.askpass)
-            .env("SSH_ASKPASS_REQUIRE", "force")
-            .env(FOLDER_VARIABLE, prompts);
+
+        set_askpass(&mut command, &self.askpass);
+        command.env("SSH_ASKPASS_REQUIRE", "force").env(FOLDER_VARIABLE, prompts);
         // Before version 8.4, `ssh` starts a helper only with this variable.
         if std::env::var_os("DISPLAY").is_none() {
             command.env("DISPLAY", "none");
@@ -81,9 +85,21 @@ impl Ssh {
         command.creation_flags(CREATE_NO_WINDOW);
 
         let mut child = command.spawn().map_err(|error| Problem::new(ProblemKind::NoSsh, error))?;
-        let (kept, errors) = watch::channel(Vec::new());
-        let error_reader = AbortOnDropHandle::new(tokio::spawn(keep_latest(child.stderr.take(), kept)));
-        Ok(Process { child, errors, error_reader })
+        let error_reader =
+            AbortOnDropHandle::new(tokio::spawn(output.clone().read_stderr(child.stderr.take())));
+        Ok(Process { child, output, error_reader })
+    }
+}
+
+/// Windows' `ssh.exe` reads `SSH_ASKPASS` in the system code page and then decodes it as UTF-8, which breaks a path in
+/// a profile such as `Jörg`. A relative path avoids that. All systems do the same, so that the Linux tests cover it.
+fn set_askpass(command: &mut Command, askpass: &Path) {
+    if let (Some(folder), Some(name)) = (askpass.parent(), askpass.file_name())
+        && !folder.as_os_str().is_ascii()
+    {
+        command.current_dir(folder).env("SSH_ASKPASS", Path::new(".").join(name));
+    } else {
+        command.env("SSH_ASKPASS", askpass);
     }
 }
 
@@ -98,11 +114,8 @@ impl Process {
         // A child of `ssh` can keep the error output open.
         let _still_open = timeout(ENDING, &mut self.error_reader).await;
         let status = timeout(ENDING, self.child.wait()).await.ok().and_then(Result::ok);
-        Err(Problem::of_exit(status.and_then(|status| status.code()), &self.errors()))
-    }
-
-    pub(crate) fn errors(&self) -> String {
-        String::from_utf8_lossy(&self.errors.borrow()).into_owned()
+        let log = self.output.log().map_err(Problem::unexpected)?;
+        Err(Problem::of_exit(status.and_then(|status| status.code()), &log, &self.output.server_message()))
     }
 }
 
@@ -129,17 +142,6 @@ fn end_with_children(id: u32) {
     let mut taskkill = std::process::Command::new("taskkill.exe");
     let _has_ended =
         taskkill.args(["/F", "/T", "/PID", &id.to_string()]).creation_flags(CREATE_NO_WINDOW).output();
-}
-
-async fn keep_latest(output: Option<ChildStderr>, kept: watch::Sender<Vec<u8>>) {
-    let Some(mut output) = output else { return };
-    let mut chunk = Vec::with_capacity(MAX_ERROR_BYTES);
-    while output.read_buf(&mut chunk).await.is_ok_and(|bytes| bytes > 0) {
-        kept.send_modify(|kept| {
-            kept.append(&mut chunk);
-            kept.drain(..kept.len().saturating_sub(MAX_ERROR_BYTES));
-        });
-    }
 }
 
 /// Skips the output of the server's shell. `None`: the output has ended without a marker line.

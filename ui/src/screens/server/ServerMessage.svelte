@@ -1,0 +1,25 @@
+<script lang="ts">
+  import { t } from "../../lib/messages";
+
+  /** A server's banner. It may be malicious, so it stays plain text in a box of limited height, without links. */
+  let { text }: { text: string } = $props();
+  const id = $props.id();
+  const MAX_ROWS = 8;
+  const rows = $derived(Math.min(text.split("\n").length + 1, MAX_ROWS));
+</script>
+
+<label for={id}><strong>{t("server.message")}</strong></label>
+<textarea {id} {rows} readonly spellcheck="false" aria-describedby="{id}-hint" value={text}></textarea>
+<p id="{id}-hint" class="small muted">{t("server.messageHint")}</p>
+
+<style>
+  textarea {
+    width: 100%;
+    padding: var(--space-3);
+    border-radius: var(--radius-input);
+    background: var(--surface-2);
+    font-family: var(--font-mono);
+    font-size: var(--size-1);
+    resize: vertical;
+  }
+</style>
