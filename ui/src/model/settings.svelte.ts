@@ -1,4 +1,4 @@
-import type { ChangeSettingsRequest, NodeSettings, SettingsReply, UiError } from "$api";
+import type { ChangeSettingsRequest, FoundBeacon, NodeSettings, SettingsReply, UiError } from "$api";
 
 import type { Backend } from "../backend/backend";
 import { asUiError } from "../backend/errors";
@@ -33,6 +33,18 @@ export class SettingsModel {
   isGiven(name: keyof NodeSettings): boolean {
     const { command_line: given = [] }: Partial<SettingsReply> = this.reply ?? {};
     return given.includes(name);
+  }
+
+  /** The execution client to offer along with a beacon node. It never replaces one that the owner has set. */
+  executionOffer(found: FoundBeacon): string | undefined {
+    if (this.reply === null || this.hasExecutionClient || this.isGiven("execution_client")) return undefined;
+    return found.execution_client;
+  }
+
+  /** Saves the beacon nodes, and the execution client if none is set yet. */
+  useClients(beaconNodes: string[], executionClient?: string): Promise<boolean> {
+    if (executionClient === undefined || this.hasExecutionClient) return this.change({ beacon_nodes: beaconNodes });
+    return this.change({ beacon_nodes: beaconNodes, execution_client: executionClient });
   }
 
   load(): Promise<boolean> {

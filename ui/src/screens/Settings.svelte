@@ -9,13 +9,11 @@
   import Clients from "./clients/Clients.svelte";
   import DisclosureCards from "./disclosure/DisclosureCards.svelte";
   import General from "./General.svelte";
-  import Beacons from "./health/Beacons.svelte";
   import Checks from "./health/Checks.svelte";
   import Advanced from "./node/Advanced.svelte";
-  import BeaconChoice from "./node/BeaconChoice.svelte";
   import Channels from "./node/Channels.svelte";
+  import ClientChoice from "./node/ClientChoice.svelte";
   import Contacts from "./node/Contacts.svelte";
-  import ExecutionClient from "./node/ExecutionClient.svelte";
   import ExplainDuties from "./node/ExplainDuties.svelte";
   import ExplorerChoice from "./node/ExplorerChoice.svelte";
   import KeepRunning from "./node/KeepRunning.svelte";
@@ -27,7 +25,7 @@
   /** A tab of the settings. */
   let { route }: { route: Extract<Route, { name: "settings" }> } = $props();
   const app = useApp();
-  const { node, preferences } = app;
+  const { node } = app;
   /** While the node opens its clusters, it has not listed its beacon nodes. The view then looks as if there were none. */
   const opens = $derived(node.isAwaited(null));
 
@@ -58,11 +56,7 @@
       stale={node.stale}
     />
     <Folds {linked}>
-      <BeaconChoice />
-      {#if node.view !== null && node.view.beacons.length > 0}
-        <Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />
-      {/if}
-      <ExecutionClient />
+      <ClientChoice />
       <KeepRunning />
       <NameChoice />
       <Ports />

@@ -54,17 +54,28 @@ describe("the owner of a beacon node", () => {
       await page.click("text=Set up the clients yourself");
       await page.waitForSelector("text=a fast SSD with 2 TB");
       expect(
-        await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(),
+        await page.getByRole("button", { name: "Use both: http://192.168.1.20:5052" }).count(),
         "no search starts by itself",
       ).toBe(0);
       await page.click("text=Search the home network");
-      await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).click();
+      await page.getByRole("button", { name: "Use both: http://192.168.1.20:5052" }).click();
       await page.waitForSelector("text=used first");
       expect(await page.locator("text=a fast SSD with 2 TB").count()).toBe(0);
       await page.goto(page.url().replace("new", "slow"));
       await page.click("text=Search the home network");
       await page.click("button:has-text('Cancel')");
       await page.waitForSelector("button:has-text('Search the home network')");
+    }));
+
+  test("saves the execution client that a search has found", () =>
+    within({ scenario: "new", at: "/settings/node/beacons" }, async ({ page }) => {
+      await press(page, "Search the home network");
+      await page.getByRole("button", { name: "Use both" }).click();
+      await eventually(async () => {
+        expect(await page.getByLabel("Address of the execution client", { exact: true }).inputValue()).toBe(
+          "http://192.168.1.20:8545",
+        );
+      });
     }));
 
   test("stays at a step whose input cannot be saved", () =>

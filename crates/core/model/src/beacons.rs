@@ -98,7 +98,7 @@ pub enum BeaconExcuse {
 #[serde(deny_unknown_fields, default)]
 pub struct FindBeaconsRequest {
     /// Addresses to check, at most [`Self::MAX_ADDRESSES`]. If there are none, the usual ports of this computer are
-    /// checked.
+    /// checked, and the clients of Eth Docker and Dappnode.
     pub urls: Vec<String>,
 }
 
@@ -133,6 +133,10 @@ pub struct FoundBeacon {
     pub latency_ms: Option<u64>,
     /// The beacon node's error message.
     pub error: Option<String>,
+    /// An execution client on the same chain that the search found next to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub execution_client: Option<String>,
 }
 
 /// Requests the next part of a search for beacon nodes in the home network.

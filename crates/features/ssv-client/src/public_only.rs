@@ -1,8 +1,9 @@
 //! Keeps connections to addresses from a directory out of the home network.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 
 use hearth_types::is_public_address;
+use hearth_web::source_address;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 
 use crate::error::ConnectionError;
@@ -29,19 +30,10 @@ async fn resolve(host: String) -> Result<Addrs, Box<dyn std::error::Error + Send
 /// Refuses private addresses, and the public ones of this computer and of its IPv6 network.
 pub(crate) fn check(target: IpAddr) -> Result<(), ConnectionError> {
     let target = target.to_canonical();
-    if !is_public_address(target) || source_for(target).is_some_and(|own| is_same_home(own, target)) {
+    if !is_public_address(target) || source_address(target).is_some_and(|own| is_same_home(own, target)) {
         return Err(ConnectionError::HomeNetwork);
     }
     Ok(())
-}
-
-/// Address that this computer would connect from. Sends nothing.
-fn source_for(target: IpAddr) -> Option<IpAddr> {
-    let any: IpAddr =
-        if target.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
-    let socket = UdpSocket::bind((any, 0)).ok()?;
-    socket.connect((target, 443)).ok()?;
-    Some(socket.local_addr().ok()?.ip())
 }
 
 fn is_same_home(own: IpAddr, target: IpAddr) -> bool {

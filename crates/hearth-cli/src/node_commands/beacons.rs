@@ -7,6 +7,7 @@ use clap::Args;
 use hearth_api::beacons::{FindBeaconsReply, FindBeaconsRequest, FoundBeacon, SearchHomeRequest};
 use hearth_api::client::Client;
 use hearth_api::error::UiError;
+use hearth_text::text;
 
 use super::status::beacon_state;
 use super::{NodeArguments, asking, print_json};
@@ -17,7 +18,7 @@ use crate::output;
 pub(crate) struct Arguments {
     #[command(flatten)]
     node: NodeArguments,
-    /// Addresses to test. Default: the usual ports of this computer
+    /// Addresses to test. Default: the usual ports of this computer, Eth Docker and Dappnode
     #[arg(value_name = "URL")]
     urls: Vec<String>,
     /// Search the home network as well. Ctrl-C stops the search
@@ -36,7 +37,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         if arguments.node.json {
             print_json(&reply);
         } else {
-            output::line(text(&reply, arguments));
+            output::line(describe(&reply, arguments));
         }
         Ok(if reply.found.is_empty() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
     })
@@ -59,7 +60,7 @@ async fn search_home(node: &mut Client, reply: &mut FindBeaconsReply) -> Result<
     }
 }
 
-fn text(reply: &FindBeaconsReply, Arguments { urls, home, .. }: &Arguments) -> String {
+fn describe(reply: &FindBeaconsReply, Arguments { urls, home, .. }: &Arguments) -> String {
     if reply.found.is_empty() {
         let next = if *home {
             "\nA beacon node on another computer must accept connections from others (docs/install.md)."
@@ -68,9 +69,37 @@ fn text(reply: &FindBeaconsReply, Arguments { urls, home, .. }: &Arguments) -> S
         } else {
             ""
         };
-        return format!("No beacon node answers at {}.{next}", reply.looked_at.join(", "));
+        return format!(
+            "No beacon node answers at {}.{next}\n\n{}",
+            reply.looked_at.join(", "),
+            stack_advice()
+        );
     }
-    reply.found.iter().map(row).collect::<Vec<_>>().join("\n")
+
+    let rows = reply.found.iter().map(row).collect::<Vec<_>>().join("\n");
+    if !urls.is_empty() {
+        return rows;
+    }
+
+    let mut advice = "To use clients that are yours, run: hearth settings --beacon-node URL".to_owned();
+    if reply.found.iter().any(|found| found.execution_client.is_some()) {
+        advice += " --execution-client URL";
+    } else {
+        advice += "\n";
+        advice += &text!("stacks.noExecution");
+    }
+    format!("{rows}\n\n{advice}")
+}
+
+/// What to switch on so that a search finds the clients of Eth Docker or Dappnode.
+fn stack_advice() -> String {
+    [
+        text!("stacks.ethDocker"),
+        text!("stacks.ethDockerElsewhere"),
+        text!("stacks.dappnode"),
+        text!("stacks.keepPrivate"),
+    ]
+    .join("\n\n")
 }
 
 fn row(found: &FoundBeacon) -> String {
@@ -79,5 +108,7 @@ fn row(found: &FoundBeacon) -> String {
     facts.extend(found.latency_ms.map(|ms| format!("{ms} ms")));
     facts.extend(found.version.clone());
     let error = found.error.as_ref().map(|error| format!("\n  {error}")).unwrap_or_default();
-    format!("{}  {}{error}", found.url, facts.join(" · "))
+    let execution =
+        found.execution_client.as_ref().map(|url| format!("\n  Execution client: {url}")).unwrap_or_default();
+    format!("{}  {}{execution}{error}", found.url, facts.join(" · "))
 }

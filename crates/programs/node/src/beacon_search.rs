@@ -1,15 +1,18 @@
-//! Search for beacon nodes on this computer or at given addresses.
+//! Search for beacon nodes on this computer, in Eth Docker and Dappnode, or at given addresses.
 
+use futures::future::join_all;
 use hearth_api::beacons::{BeaconState, FindBeaconsReply, FindBeaconsRequest, FoundBeacon};
 use hearth_api::error::UiError;
-use hearth_beacon::{FoundNode, NodeUrl, Timeouts, USUAL_PORTS, check_nodes};
+use hearth_beacon::{
+    FoundNode, NodeUrl, Timeouts, USUAL_PORTS, check_nodes, find_execution_client, stack_beacon_urls,
+};
 use hearth_duties::STALLED_SLOTS;
 use hearth_settings::url_remedy;
 use hearth_text::text;
 use hearth_types::Networks;
 use hearth_types::typed::items;
 
-/// Checks the given addresses, or the usual ones of this computer.
+/// Checks the given addresses, or the usual ones. It only reports: the owner chooses what to use.
 ///
 /// Errors: an invalid address, or too many.
 pub(crate) async fn find_beacons(request: FindBeaconsRequest) -> Result<FindBeaconsReply, UiError> {
@@ -18,18 +21,42 @@ pub(crate) async fn find_beacons(request: FindBeaconsRequest) -> Result<FindBeac
         return Err(UiError::value_refused(text!("beaconSearch.tooMany")));
     }
     let named = !given.is_empty();
-    let local = || USUAL_PORTS.map(|port| format!("http://127.0.0.1:{port}")).to_vec();
-    let urls = if named { given } else { local() };
+    let urls = if named { given } else { usual_urls().await };
     let urls = urls.iter().map(|url| url.parse()).collect::<Result<Vec<NodeUrl>, _>>();
     let urls = urls.map_err(|error| UiError::value_refused(url_remedy(error)))?;
+
     let looked_at = urls.iter().map(ToString::to_string).collect();
-    let all = check_nodes(urls, Timeouts::default()).await;
-    let found = all.into_iter().filter(|node| named || node.network.is_some()).map(found).collect();
-    Ok(FindBeaconsReply { found, looked_at })
+    let mut nodes = check_nodes(urls, Timeouts::default()).await;
+    if named {
+        return Ok(FindBeaconsReply { found: nodes.into_iter().map(found).collect(), looked_at });
+    }
+
+    nodes.retain(|node| node.network.is_some());
+    Ok(FindBeaconsReply { found: with_execution_clients(nodes).await, looked_at })
+}
+
+async fn usual_urls() -> Vec<String> {
+    let mut urls = USUAL_PORTS.map(|port| format!("http://127.0.0.1:{port}")).to_vec();
+    urls.extend(stack_beacon_urls().await);
+    urls
+}
+
+/// Builds the results of a search, each with the execution client next to it.
+pub(crate) async fn with_execution_clients(nodes: Vec<FoundNode>) -> Vec<FoundBeacon> {
+    let results = nodes.into_iter().map(|node| async move {
+        let execution_client = execution_client_of(&node).await;
+        FoundBeacon { execution_client, ..found(node) }
+    });
+    join_all(results).await
+}
+
+async fn execution_client_of(node: &FoundNode) -> Option<String> {
+    let chain_id = Networks::known().by_fork_version(node.network?)?.chain_id;
+    find_execution_client(&node.url.as_str().parse().ok()?, chain_id).await
 }
 
 /// Beacon node for the reply.
-pub(crate) fn found(node: FoundNode) -> FoundBeacon {
+fn found(node: FoundNode) -> FoundBeacon {
     let known = Networks::known();
     let network = node.network.and_then(|version| known.by_fork_version(version));
     let state = match (node.network, node.syncing) {
@@ -47,6 +74,7 @@ pub(crate) fn found(node: FoundNode) -> FoundBeacon {
         network: network.map(|network| network.name.clone()),
         latency_ms: node.latency_ms,
         error: node.error.map(|error| hearth_api::text::plain(&error, 600)),
+        execution_client: None,
     }
 }
 

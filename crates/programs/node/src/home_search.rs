@@ -8,7 +8,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_beacon::{USUAL_PORTS, search};
 use hearth_p2p::{PrivateNetwork, private_networks};
 
-use crate::beacon_search::found;
+use crate::beacon_search::with_execution_clients;
 
 /// Searched networks. A computer rarely has more, except for those of containers.
 const MAX_NETWORKS: usize = 4;
@@ -33,7 +33,7 @@ async fn search_part(hosts: &[Ipv4Addr], ports: &[u16], checked: u32) -> SearchH
     let addresses = part.iter().flat_map(|host| ports.iter().map(move |port| SocketAddr::from((*host, *port))));
     let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
     SearchHomeReply {
-        found: search(addresses.collect()).await.into_iter().map(found).collect(),
+        found: with_execution_clients(search(addresses.collect()).await).await,
         checked: count(checked + part.len()),
         total: count(hosts.len()),
         networks: Vec::new(),

@@ -1839,7 +1839,7 @@ export type FindBeaconsReply = {
 
 export type FindBeaconsRequest = {
   /** Addresses to check, at most [`Self::MAX_ADDRESSES`]. If there are none, the usual ports of this computer are
- * checked. */
+ * checked, and the clients of Eth Docker and Dappnode. */
   urls: Array<string>, };
 
 export type FindKeystoresReply = {
@@ -1982,7 +1982,9 @@ export type FoundBeacon = {
   /** Response time. */
   latency_ms: number | null,
   /** The beacon node's error message. */
-  error: string | null, };
+  error: string | null,
+  /** An execution client on the same chain that the search found next to it. */
+  execution_client?: string, };
 
 export type FoundHistory = {
   /** Name of the client. */

@@ -12,6 +12,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
 use crate::error::BeaconError;
+use crate::execution::ExecutionClient;
 use crate::http::Timeouts;
 use crate::node::BeaconNode;
 use crate::url::{NodeUrl, RedactedUrl};
@@ -75,6 +76,17 @@ pub async fn search(addresses: Vec<SocketAddr>) -> Vec<FoundNode> {
     let mut found: Vec<FoundNode> = checks.filter_map(ready).collect().await;
     found.sort_by(|one, other| one.url.cmp(&other.url));
     found
+}
+
+/// Returns the URL of the execution client next to a beacon node, if one responds there and is on this chain.
+pub async fn find_execution_client(beacon_node: &NodeUrl, chain_id: u64) -> Option<String> {
+    let url = beacon_node.usual_execution_client()?;
+    let client = ExecutionClient::new(url.parse().ok()?).ok()?;
+
+    match timeout(Timeouts::default().query, client.chain_id()).await {
+        Ok(Ok(id)) if id == chain_id => Some(url),
+        _ => None,
+    }
 }
 
 async fn check_node(url: NodeUrl, timeouts: Timeouts) -> FoundNode {

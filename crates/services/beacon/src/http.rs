@@ -130,7 +130,14 @@ impl Http {
             reason: short(&reason.to_string()),
         };
         let tls = tls(base.is_https()).map_err(|e| refused(&e))?;
-        let client = keep_alive(web.unwrap_or(Access::Direct).client(tls))
+        let mut builder = keep_alive(web.unwrap_or(Access::Direct).client(tls));
+        if web.is_none()
+            && let Some(stack) = base.stack()
+        {
+            builder = builder.dns_resolver(Arc::new(stack));
+        }
+
+        let client = builder
             .default_headers(HeaderMap::from_iter([(ACCEPT, HeaderValue::from_static(JSON))]))
             .tcp_nodelay(true)
             .pool_max_idle_per_host(8)

@@ -66,6 +66,7 @@ mod retry;
 mod rewards;
 mod shared_reads;
 mod ssz;
+mod stacks;
 mod stake;
 mod stake_queues;
 mod status;
@@ -88,7 +89,7 @@ pub use download::{DownloadError, download, download_directly};
 pub use error::{BeaconError, EntryFailure, Problem, SpecProblem, WrongAnswer};
 pub use execution::{CallOutcome, ExecutionClient, LogFilter};
 pub use finality::{REWARDS_FINAL_AFTER, is_finalizing};
-pub use find::{FoundNode, USUAL_PORTS, check_nodes, search};
+pub use find::{FoundNode, USUAL_PORTS, check_nodes, find_execution_client, search};
 pub use followed_queue::FollowedQueue;
 pub use forks::{ForkChange, fork_change};
 pub use http::{NoTrustRoots, ProxyRequest, Timeouts};
@@ -106,6 +107,7 @@ pub use reader::{
     VoteWatch, reader_timeout,
 };
 pub use rewards::AttestationRewards;
+pub use stacks::stack_beacon_urls;
 pub use stake::{PendingDeposits, ValidatorStake};
 pub use stake_queues::{ChainValidator, ValidatorName};
 pub use status::NodeStatus;

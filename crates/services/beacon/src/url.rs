@@ -8,6 +8,8 @@ use hearth_types::{Builder, is_public_address};
 use reqwest::Url;
 use thiserror::Error;
 
+use crate::stacks::Stack;
+
 /// URL of a beacon node or an execution client: `http` or `https`, optionally with a path and with credentials
 /// for basic authentication. Printed as its [`RedactedUrl`].
 #[derive(Clone, Eq, PartialEq)]
@@ -100,11 +102,20 @@ impl NodeUrl {
     /// Usual address of the execution client on the computer of this beacon node. `None`: that is not at home.
     pub fn usual_execution_client(&self) -> Option<String> {
         let host = self.0.host_str()?;
+        if let Some(stack) = self.stack() {
+            return Some(format!("http://{}:8545", stack.execution_host(host)));
+        }
+
         let is_at_home = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
             Ok(ip) => !is_public_address(ip),
             Err(_) => host.rsplit_once('.').is_none_or(|(_, domain)| matches!(domain, "local" | "lan")),
         };
         is_at_home.then(|| format!("http://{host}:8545"))
+    }
+
+    /// The stack in whose network the host name is defined, if any.
+    pub(crate) fn stack(&self) -> Option<Stack> {
+        Stack::of_host(self.0.host_str()?)
     }
 
     /// Whether the connection is encrypted.
@@ -231,6 +242,11 @@ mod tests {
             ("http://[::1]:5052", Some("http://[::1]:8545")),
             ("https://maya:secret@192.168.1.7/token", Some("http://192.168.1.7:8545")),
             ("http://nuc.local:3500", Some("http://nuc.local:8545")),
+            (
+                "http://beacon-chain.hoodi.dncore.dappnode:3500",
+                Some("http://execution.hoodi.dncore.dappnode:8545"),
+            ),
+            ("http://beacon-chain.hoodi.dncore.dappnode.example.org:3500", None),
             ("https://beacon.example.org/token", None),
             ("http://203.0.113.7:5052", None),
         ] {

@@ -7,6 +7,7 @@
 mod access;
 mod failure;
 mod proxy_settings;
+mod route;
 
 use std::sync::Arc;
 
@@ -18,6 +19,7 @@ use thiserror::Error;
 pub use access::Access;
 pub use failure::{WebFailure, innermost};
 pub use proxy_settings::https_proxy;
+pub use route::source_address;
 
 /// The certificates of the system cannot be read.
 #[derive(Clone, Debug, Error)]

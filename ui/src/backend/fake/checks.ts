@@ -91,6 +91,7 @@ export function searchHome(checked: number, present: boolean): SearchHomeReply {
     state: "ready",
     version: "Nimbus/v25.9.2",
     network: "hoodi",
+    execution_client: "http://192.168.1.20:8545",
     latency_ms: 31,
     error: null,
   } as const;

@@ -5,6 +5,7 @@
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
+  import LocalNetworkHint from "../../components/LocalNetworkHint.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
@@ -15,12 +16,13 @@
   import BeaconGuide from "./BeaconGuide.svelte";
   import Saved from "./Saved.svelte";
   import SearchHome from "./SearchHome.svelte";
+  import StackHelp from "./StackHelp.svelte";
 
   /**
    * Selection of beacon nodes: configured, found on this computer, or entered by address. `onsetup`: shows the offer
-   * of clients on the same screen.
+   * of clients on the same screen. `onexecution`: called after an execution client has been saved too.
    */
-  let { onsetup }: { onsetup?: () => void } = $props();
+  let { onsetup, onexecution }: { onsetup?: () => void; onexecution?: () => void } = $props();
   const app = useApp();
   const settings = followSettings(app);
   const search = new Query(app.backend, "find_beacons");
@@ -45,10 +47,11 @@
     const latency = latency_ms === null ? null : `${latency_ms} ms`;
     return [network, at, latency].filter((fact) => fact !== null).join(" · ");
   }
-  async function use(one: string): Promise<boolean> {
-    // The new list replaces the stored one, so that must be known.
-    if (settings.reply === null && !(await settings.load())) return false;
-    if (!chosen.includes(one) && !(await settings.change({ beacon_nodes: [...chosen, one] }))) return false;
+  async function use(one: string, execution?: string): Promise<boolean> {
+    // The new list replaces the stored one, so that must be known. Another card may have set an execution client.
+    if ((settings.reply === null || execution !== undefined) && !(await settings.load())) return false;
+    if (!chosen.includes(one) && !(await settings.useClients([...chosen, one], execution))) return false;
+    if (execution !== undefined) onexecution?.();
     url = "";
     return true;
   }
@@ -141,6 +144,7 @@
         {/if}
         <ul class="stack">
           {#each found as one (one.url)}
+            {@const execution = settings.executionOffer(one)}
             <li class="row">
               <div>
                 <p>
@@ -152,6 +156,7 @@
                   {beaconWord(one.state)}
                 </p>
                 <p class="small muted">{facts(one)}</p>
+                {#if execution}<p class="small muted">{t("beaconChoice.execution", { url: execution })}</p>{/if}
                 {#if one.error !== null}<p class="small">{one.error}</p>{/if}
               </div>
               {#if chosen.includes(one.url)}
@@ -160,18 +165,19 @@
                 <Button
                   small
                   kind={onsetup ? "plain" : "first"}
-                  label={t("beaconChoice.useLabel", { url: one.url })}
+                  label={t(execution ? "beaconChoice.useBothLabel" : "beaconChoice.useLabel", { url: one.url })}
                   disabled={settings.busy}
                   onclick={() => {
-                    void use(one.url);
+                    void use(one.url, execution);
                   }}
                 >
-                  {t("beaconChoice.use")}
+                  {t(execution ? "beaconChoice.useBoth" : "beaconChoice.use")}
                 </Button>
               {/if}
             </li>
           {/each}
         </ul>
+        {#if !app.server.isUsed && found.some((one) => one.state === "silent")}<LocalNetworkHint />{/if}
       {/if}
     </div>
     <div>
@@ -213,11 +219,12 @@
     <ErrorCard error={search.error} />
     <SearchHome
       used={chosen}
-      busy={settings.busy}
-      onuse={(found) => {
-        void use(found);
+      {settings}
+      onuse={(found, execution) => {
+        void use(found, execution);
       }}
     />
+    {#if clients === null}<StackHelp />{/if}
   </div>
 </Card>
 {#if settings.reply !== null && chosen.length + given.length === 0 && clients === null}<BeaconGuide />{/if}

@@ -11,9 +11,10 @@
   import { useApp } from "../../model/app.svelte";
   import { CLIENTS_TAB, clientsOf } from "../../model/clients";
   import { Query } from "../../model/query.svelte";
-  import { SettingsModel } from "../../model/settings.svelte";
+  import { followSettings } from "../../model/settings.svelte";
   import Offer from "../clients/Offer.svelte";
   import BeaconChoice from "../node/BeaconChoice.svelte";
+  import StackHelp from "../node/StackHelp.svelte";
   import ClientsProgress from "./ClientsProgress.svelte";
   import Continue from "./Continue.svelte";
   import Later from "./Later.svelte";
@@ -24,7 +25,7 @@
   const app = useApp();
   const { node, newCluster } = app;
   const search = new Query(app.backend, "find_beacons");
-  const settings = new SettingsModel(app.backend);
+  const settings = followSettings(app);
   let way = $state<"default" | "install" | "own">("default");
   let choice = $state<{ saveTyped(): Promise<boolean> }>();
   let content = $state<HTMLElement>();
@@ -48,10 +49,10 @@
     app.router.go(screenAfter("clients", app));
   }
 
-  async function use(url: string): Promise<void> {
+  async function use(url: string, execution?: string): Promise<void> {
     if (!(await settings.load())) return;
     const others = settings.reply?.settings.beacon_nodes.filter((one) => one !== url) ?? [];
-    if (await settings.change({ beacon_nodes: [url, ...others] })) finish();
+    if (await settings.useClients([url, ...others], execution)) finish();
   }
 
   async function saveOwn(): Promise<void> {
@@ -62,6 +63,11 @@
     // The reason may be far above this button.
     await tick();
     content?.querySelector("[role=alert]")?.scrollIntoView({ block: "center" });
+  }
+
+  function searchAgain(): void {
+    void search.ask({ urls: [] });
+    focusTitle();
   }
 
   function choose(chosen: typeof way): void {
@@ -104,13 +110,17 @@
       <Skeleton />
     {:else if found !== undefined && way === "default"}
       {@const { url, version } = found}
+      {@const execution = settings.executionOffer(found)}
       <Card>
         <p class="lead">{t("beaconChoice.found", { name: version?.split("/")[0] ?? url })}</p>
         <p class="muted">{found.network} · {url}</p>
+        {#if execution}<p class="muted">{t("beaconChoice.execution", { url: execution })}</p>{/if}
       </Card>
       <ErrorCard error={settings.error} />
       <div class="buttons">
-        <Button kind="first" disabled={settings.busy} onclick={() => void use(url)}>{t("beaconChoice.use")}</Button>
+        <Button kind="first" disabled={settings.busy} onclick={() => void use(url, execution)}>
+          {t(execution ? "beaconChoice.useBoth" : "beaconChoice.use")}
+        </Button>
         {@render otherWays()}
       </div>
     {:else if way === "default"}
@@ -127,6 +137,19 @@
         </Button>
         {@render otherWays()}
       </div>
+      <StackHelp>
+        <div class="buttons">
+          <Button onclick={searchAgain}>{t("stacks.searchAgain")}</Button>
+          <Button
+            kind="quiet"
+            onclick={() => {
+              choose("own");
+            }}
+          >
+            {t("stacks.moreOptions")}
+          </Button>
+        </div>
+      </StackHelp>
     {:else}
       {#key network}<Offer planned={network} oninstalled={finish}>{@render otherWays()}</Offer>{/key}
     {/if}
