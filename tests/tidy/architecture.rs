@@ -101,9 +101,10 @@ const KEYS: &[&str] = &["hearth-crypto", "hearth-keystore"];
 const NETWORK: &[&str] = &["tokio", "futures", "libp2p", "reqwest", "axum", "hyper"];
 const IMPURE: &[&str] = &["tokio", "futures", "rusqlite", "libp2p", "reqwest", "axum", "hyper", "getrandom"];
 
-fn workspace() -> &'static Metadata {
+pub(crate) fn workspace() -> &'static Metadata {
     static WORKSPACE: LazyLock<Metadata> = LazyLock::new(|| {
         MetadataCommand::new()
+            .current_dir(hearth_tests::workspace())
             .no_deps()
             .other_options(["--offline".to_owned()])
             .exec()
@@ -230,7 +231,7 @@ fn pure_crates_have_no_io_no_clock_and_no_async_runtime() {
     }
 }
 
-fn sources(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn sources(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).expect("a folder of the workspace");
     let paths = entries.map(|entry| entry.expect("an entry").path());
     paths.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] }).collect()
@@ -414,7 +415,8 @@ fn libraries_have_the_same_features_in_each_development_build() {
     let of_all = features(&["--workspace", "--features", "xtask-features/all,xtask-features/app"]);
     let hearth = ["--edges", "no-dev", "-p", "hearth-cli", "-p", "xtask-features", "-F", "xtask-features/all"];
     let app = [&hearth[..], &["-p", "hearth-app", "-F", "xtask-features/app"]].concat();
-    for build in [&hearth[..], &app] {
+    let plain_cargo_test = [];
+    for build in [&hearth[..], &app, &plain_cargo_test] {
         let of_build = features(build);
         let other = of_build.difference(&of_all).filter(|line| !line.starts_with("xtask-features "));
         let names = BTreeSet::from_iter(other.filter_map(|line| line.split(' ').next()));
@@ -429,4 +431,16 @@ fn features_for_development_reach_no_release() {
     let of_release = features(&["--edges", "no-dev", "--workspace"]);
     let tokio = of_release.iter().find(|line| line.starts_with("tokio ")).expect("the node uses it");
     assert!(!tokio.contains("test-util"), "{tokio}");
+}
+
+#[test]
+fn plain_cargo_selects_every_crate_and_runs_hearth() {
+    let selected = workspace().workspace_default_packages();
+    let names = BTreeSet::from_iter(selected.iter().map(|package| package.name.as_str()));
+    for name in folders().keys() {
+        assert_eq!(names.contains(name.as_str()), name != "hearth-app", "{name} in `default-members`");
+    }
+
+    let binaries = selected.iter().flat_map(|package| &package.targets).filter(|target| target.is_bin());
+    assert_eq!(Vec::from_iter(binaries.map(|target| target.name.as_str())), ["hearth"]);
 }

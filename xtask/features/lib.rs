@@ -1,3 +1,1 @@
 //! This package has no code. Its manifest explains it.
-
-fn main() {}
