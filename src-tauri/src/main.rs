@@ -54,6 +54,9 @@ use tray::TrayState;
 use wallet::WalletHandle;
 use window::{PendingNavigation, Placement};
 
+#[cfg(test)]
+hearth_testkit::temporary_home!();
+
 /// Argument that starts the app with the demo.
 const DEMO: &str = "--demo";
 

@@ -65,6 +65,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+hearth_testkit::temporary_home!();
+
 /// Default data folder at that time. A test of its own shows that it is still used where it is.
 const OLD_FOLDER: &str = ".charon";
 

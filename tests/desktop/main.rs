@@ -14,3 +14,5 @@ mod second_runner;
 mod server;
 mod session;
 mod shell;
+
+hearth_testkit::temporary_home!();

@@ -13,3 +13,5 @@ mod devnet;
 mod evm;
 mod interop;
 mod realchain;
+
+hearth_testkit::temporary_home!();

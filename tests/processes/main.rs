@@ -23,3 +23,5 @@ mod ssv_world;
 #[cfg(unix)]
 mod updated_program;
 mod validator_client;
+
+hearth_testkit::temporary_home!();

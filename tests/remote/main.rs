@@ -12,6 +12,8 @@ use hearth_tests::isolation::isolated;
 
 use sshd::Sshd;
 
+hearth_testkit::temporary_home!();
+
 /// All cases share one start of `sshd`, and run while a laptop sleeps for a minute.
 // Shows: ssh-overrides
 #[test]

@@ -23,6 +23,8 @@ use hearth_world::world::{Behaviour, Disturbance, Lie, World};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
+hearth_testkit::temporary_home!();
+
 const BYZANTINE: [Behaviour; 7] = [
     Behaviour::Mute,
     Behaviour::Equivocator,

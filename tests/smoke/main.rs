@@ -5,6 +5,8 @@
 use hearth_tests::{GENESIS_FORK_VERSION, TIMEOUT, TestCluster, form_cluster};
 use hearth_types::{Epoch, ValidatorIndex};
 
+hearth_testkit::temporary_home!();
+
 const OPERATORS: usize = 4;
 const SLOT_MS: u64 = 12_000;
 

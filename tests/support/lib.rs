@@ -38,6 +38,9 @@ pub use cluster::{ClusterPlan, TestCluster, events};
 pub use slashing_watch::SlashingWatch;
 pub use webhook::webhook;
 
+#[cfg(test)]
+hearth_testkit::temporary_home!();
+
 /// Path of the `hearth` program: `HEARTH_PROGRAM`, or else the one of this workspace, built if necessary.
 ///
 /// Panics if it does not build.

@@ -8,6 +8,9 @@ mod limits;
 mod module_circles;
 mod modules;
 mod tasks;
+mod test_homes;
 mod texts;
 mod view_readers;
 mod workflows;
+
+hearth_testkit::temporary_home!();

@@ -34,3 +34,5 @@ mod stopped;
 #[cfg(target_os = "linux")]
 mod unknown_peers;
 mod web_page;
+
+hearth_testkit::temporary_home!();

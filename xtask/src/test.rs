@@ -15,6 +15,8 @@ pub(crate) mod build;
 mod disk;
 mod excerpt;
 mod home;
+#[path = "../../tests/support/kit/home_variables.rs"]
+mod home_variables;
 mod job;
 #[path = "../../tests/support/kit/marks.rs"]
 #[allow(unreachable_pub, reason = "the crate of this file exports them")]

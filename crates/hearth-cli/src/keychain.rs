@@ -151,10 +151,10 @@ fn is_open() -> bool {
     option_env!("HEARTH_SIGNED").is_some_and(|value| !value.is_empty())
 }
 
-/// Windows opens it when the user signs in.
+/// Windows opens it when the user signs in. A temporary home folder doesn't hide it, so tests need this exception.
 #[cfg(not(any(target_os = "linux", target_os = "macos")))]
-const fn is_open() -> bool {
-    true
+fn is_open() -> bool {
+    std::env::var_os("HEARTH_TEST_HOME").is_none()
 }
 
 /// Moves the secret of the installation to the right place for the next start of a node. The node can start

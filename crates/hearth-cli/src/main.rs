@@ -51,6 +51,9 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
+#[cfg(test)]
+hearth_testkit::temporary_home!();
+
 /// Run Ethereum validators together with other operators. No operator has a full key.
 ///
 /// To try it without keys, money or an Ethereum node: hearth demo

@@ -12,6 +12,8 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
 use rustix::termios::{LocalModes, tcgetattr};
 
+hearth_testkit::temporary_home!();
+
 /// Time between two looks at the terminal.
 const PAUSE: Duration = Duration::from_millis(20);
 

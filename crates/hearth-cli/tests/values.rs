@@ -8,6 +8,8 @@ use std::process::{Command, Stdio};
 use hearth_testkit::command_in;
 use tempfile::TempDir;
 
+hearth_testkit::temporary_home!();
+
 const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
 /// Working folder of a test, with a home folder in it.

@@ -11,6 +11,8 @@
 //! unit tests of `hearth-api` have their own `cluster_view` in `src/view.rs`.
 
 mod disk;
+mod home;
+mod home_variables;
 mod marks;
 #[cfg(target_os = "linux")]
 pub mod network;
@@ -35,6 +37,7 @@ use hearth_types::{
 use serde_json::Value;
 
 pub use disk::AMPLE_DISK;
+pub use home::enter_temporary_home;
 pub use marks::{LATE, NEVER_REPEAT};
 pub use vectors::{own_vectors, vector, vector_json, vectors};
 

@@ -9,6 +9,19 @@ if (program === undefined) {
   console.log("skipped: the window on real nodes needs a built hearth; name it in HEARTH_PROGRAM");
 }
 
+/** Environment that keeps `hearth` in a test's folder, away from the developer's home, keychain and node. */
+export function isolatedEnvironment(folder: string): NodeJS.ProcessEnv {
+  const inherited = Object.entries(process.env).filter(
+    ([name]) => !/^(XDG_|CHARON_|HEARTH_(?!TEST_)|(WAYLAND_)?DISPLAY$)/.test(name),
+  );
+  return {
+    ...Object.fromEntries(inherited),
+    HOME: folder,
+    XDG_STATE_HOME: `${folder}/state`,
+    DBUS_SESSION_BUS_ADDRESS: `unix:path=${folder}/no-bus`,
+  };
+}
+
 /** Real nodes of a test, with their bridges and their folder. */
 export class Programs {
   /** Short, because the path of a socket has to fit. */
@@ -37,7 +50,7 @@ export class Programs {
   #start(path: string, words: readonly string[], prints: string): Promise<ChildProcess> {
     const child = spawn(path, words, {
       stdio: "pipe",
-      env: { ...process.env, XDG_STATE_HOME: `${this.folder}/state` },
+      env: isolatedEnvironment(this.folder),
     });
     this.#running.push(child);
     return new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { expect, test } from "vitest";
 
-import { program, Programs } from "./programs";
+import { isolatedEnvironment, program, Programs } from "./programs";
 import { PORT } from "./serve";
 import { ADDRESS, planUpToMoney, skipComputer } from "./setup";
 import { DEFAULT, launch } from "./window";
@@ -133,6 +133,7 @@ test.runIf(program !== undefined)(
       );
       const status = execFileSync(program ?? "", ["status", "--json", "--data-dir", join(programs.folder, "d/node0")], {
         encoding: "utf8",
+        env: isolatedEnvironment(programs.folder),
       });
       const beacon = (JSON.parse(status) as { beacons: { url: string }[] }).beacons[0]?.url ?? "";
       other = onHoodi(beacon);

@@ -7,7 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { expect, test } from "vitest";
 
 import { clickThrough, install, type Answer, type Wallet, type WalletRequest } from "../../scripts/wallet.mjs";
-import { program } from "./programs";
+import { isolatedEnvironment, program } from "./programs";
 import { FAULTS, launch } from "./window";
 
 const HOODI = 560_048n;
@@ -63,7 +63,7 @@ async function visiting(work: (visit: Visit) => Promise<void>): Promise<void> {
   const folder = mkdtempSync("/tmp/hw-");
   const words = ["stake", "force-exit", `0x${KEY}`, "--network", "hoodi", "--browser", "--yes", "--data-dir", folder];
   const context = await (await (browser ??= launch())).newContext();
-  const command = spawn(program ?? "", words, { env: { ...process.env, BROWSER: "none" } });
+  const command = spawn(program ?? "", words, { env: { ...isolatedEnvironment(folder), BROWSER: "none" } });
   try {
     let [output, notes] = ["", ""];
     command.stdout.on("data", (bytes: Buffer) => (output += bytes.toString()));

@@ -30,3 +30,6 @@ pub use order::Order;
 pub use page::{PageRequest, WalletPage};
 pub use review::{Reviewed, review};
 pub use shared::{Ask, PlanSource, SharedReview};
+
+#[cfg(test)]
+hearth_testkit::temporary_home!();

@@ -40,3 +40,6 @@ pub use node::{RunError, run};
 pub use relay::{Relay, RelayError, RelayEvent, run_relay};
 pub use runner::{Clusters, Duties, Opening, Runner, RunnerKind};
 pub use updates::updates_without_node;
+
+#[cfg(test)]
+hearth_testkit::temporary_home!();

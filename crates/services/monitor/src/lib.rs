@@ -40,3 +40,6 @@ pub mod watch_list;
 
 pub use observer::{NodeEvent, Observer};
 pub use services::{ClusterHost, Services};
+
+#[cfg(test)]
+hearth_testkit::temporary_home!();
