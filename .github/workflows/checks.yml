@@ -21,6 +21,7 @@ jobs:
       matrix:
         include:
           - { part: everyday, cache: crates }
+          - { part: searches, cache: crates }
           - { part: lints, cache: lints }
           - { part: crates, cache: crates }
           - { part: processes, cache: processes }
@@ -30,6 +31,12 @@ jobs:
     with:
       part: ${{ matrix.part }}
       cache: ${{ matrix.cache }}
+  arm64-searches:
+    uses: ./.github/workflows/tests.yml
+    with:
+      part: searches
+      cache: everyday
+      runner: ubuntu-24.04-arm
   # A real processor and kernel. QEMU shows neither the signer's limits nor the order in which arm64 writes to memory.
   arm64:
     uses: ./.github/workflows/tests.yml

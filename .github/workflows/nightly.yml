@@ -47,7 +47,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [everyday, crates]
+        part: [everyday, searches, crates]
     uses: ./.github/workflows/tests.yml
     with:
       part: ${{ matrix.part }}

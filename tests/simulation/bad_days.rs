@@ -9,7 +9,7 @@ use hearth_world::world::World;
 use crate::seeds;
 
 #[test]
-fn bad_days_cause_no_slashable_pair_and_signing_recovers() {
+fn seeded_bad_days_cause_no_slashable_pair_and_signing_recovers() {
     let mut failed = Vec::new();
     for seed in seeds(5) {
         let day = BadDay::draw(seed, Scope::Cluster);
@@ -23,7 +23,7 @@ fn bad_days_cause_no_slashable_pair_and_signing_recovers() {
 /// One vote for the wrong source would stop its validator until the right chain justifies.
 // Shows: own-view
 #[test]
-fn two_beacon_nodes_on_a_wrong_chain_get_no_vote_whatever_the_timing() {
+fn seeded_two_beacon_nodes_on_a_wrong_chain_get_no_vote_whatever_the_timing() {
     for seed in seeds(4) {
         assert_eq!(play(&BadDay::two_on_a_wrong_chain(seed)), Ok(Ending::Recovered), "seed {seed}");
     }

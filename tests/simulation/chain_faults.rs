@@ -7,7 +7,7 @@ use hearth_world::world::{Disturbance, World};
 use crate::{assert_safe, seeds};
 
 #[test]
-fn duties_continue_without_justification_and_after_a_reorg() {
+fn seeded_duties_continue_without_justification_and_after_a_reorg() {
     for seed in seeds(2) {
         let mut world = World::seeded(seed).validators(4).with_history_queries().start();
         world.leave_unjustified(3..13);
@@ -27,7 +27,7 @@ fn duties_continue_without_justification_and_after_a_reorg() {
 }
 
 #[test]
-fn reorg_seen_at_different_times_causes_no_conflict() {
+fn seeded_reorg_seen_at_different_times_causes_no_conflict() {
     for seed in seeds(3) {
         let mut world = World::seeded(seed).validators(4).with_history_queries().with_blocks_every(2).start();
         world.leave_empty([9, 12, 13]);
@@ -63,7 +63,7 @@ fn after_a_slashing_nothing_is_signed_until_three_resume() {
 }
 
 #[test]
-fn all_attest_with_one_syncing_and_one_slow_beacon_node() {
+fn seeded_all_attest_with_one_syncing_and_one_slow_beacon_node() {
     for seed in seeds(4) {
         let mut world = World::seeded(seed).validators(4).with_history_queries().start();
         world.disturb(6..14, Disturbance::NoBeaconNode(BTreeSet::from([2])));
@@ -76,7 +76,7 @@ fn all_attest_with_one_syncing_and_one_slow_beacon_node() {
 }
 
 #[test]
-fn wrong_clocks_and_sleeping_computers_cause_no_conflict() {
+fn seeded_wrong_clocks_and_sleeping_computers_cause_no_conflict() {
     for seed in seeds(3) {
         let mut world = World::seeded(seed).validators(4).with_history_queries().with_blocks_every(2).start();
         let ahead = i64::try_from(seed * 4_999 % 25_000).expect("below a minute") + 300;

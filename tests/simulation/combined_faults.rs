@@ -177,6 +177,6 @@ fn run(seed: u64) {
 }
 
 #[test]
-fn combined_faults_cause_no_slashing_and_signing_recovers() {
+fn seeded_combined_faults_cause_no_slashing_and_signing_recovers() {
     seeds(24).for_each(run);
 }

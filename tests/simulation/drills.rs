@@ -84,7 +84,7 @@ fn restarted_node_continues_no_drill() {
 /// Notes of other operators can begin and end drills, and have no other effect on duties. Here hostile ones make
 /// several operators silent at any time.
 #[test]
-fn drills_change_no_signed_message() {
+fn seeded_drills_change_no_signed_message() {
     for seed in seeds(10) {
         let mut rng = ChaCha20Rng::seed_from_u64(seed);
         let mut run = |drills: usize| {

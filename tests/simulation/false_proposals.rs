@@ -36,7 +36,7 @@ fn decided_vote_that_conflicts_with_history_is_not_signed() {
 /// key.
 // Shows: votes-without-duty
 #[test]
-fn proposal_for_validators_of_later_slots_stops_no_operator() {
+fn seeded_proposal_for_validators_of_later_slots_stops_no_operator() {
     for seed in seeds(3) {
         let faulty = Behaviour::LyingLeader(Lie::EveryValidator);
         let mut world = World::seeded(seed).validators(8).with_history_queries().byzantine(4, faulty).start();
@@ -72,7 +72,7 @@ fn old_folder_signs_no_vote_that_surrounds_those_of_charon() {
 /// The old program was never stopped. It does not announce itself, but the others receive its signatures.
 // Shows: running-charon
 #[test]
-fn node_signs_nothing_while_its_predecessor_still_runs() {
+fn seeded_node_signs_nothing_while_its_predecessor_still_runs() {
     for seed in seeds(3) {
         let mut world = World::seeded(seed).validators(4).with_history_queries().successor(1, 17).start();
         world.run_until(45);
@@ -88,7 +88,7 @@ fn node_signs_nothing_while_its_predecessor_still_runs() {
 /// Two Charon nodes and a faulty leader can decide any value. No honest Hearth node signs it, and no other duty
 /// is missed.
 #[test]
-fn decided_blocks_of_another_slot_or_validator_stay_unsigned() {
+fn seeded_decided_blocks_of_another_slot_or_validator_stay_unsigned() {
     for lie in [Lie::NextSlot, Lie::ForeignValidator] {
         for seed in seeds(2) {
             let world = World::seeded(seed).validators(2).with_history_queries().with_blocks_every(1);

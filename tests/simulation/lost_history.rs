@@ -59,7 +59,7 @@ fn attack(seed: u64, target: Target, with_queries: bool) -> World {
 
 // Shows: damaged-history
 #[test]
-fn lost_history_leads_to_no_slashable_signature() {
+fn seeded_lost_history_leads_to_no_slashable_signature() {
     for target in [Target::Attestations, Target::Blocks] {
         seeds(16).for_each(|seed| attack(seed, target, true).assert_no_slashable_pair());
     }
@@ -120,7 +120,7 @@ fn operators_that_restart_together_need_not_wait_if_one_without_a_beacon_node_re
 
 // Shows: deleted-history
 #[test]
-fn history_lost_during_a_proposal_causes_no_second_block() {
+fn seeded_history_lost_during_a_proposal_causes_no_second_block() {
     for seed in seeds(2) {
         for loss in [Loss::Record, Loss::Computer, Loss::Folder(3)] {
             let mut world =
@@ -142,7 +142,7 @@ fn history_lost_during_a_proposal_causes_no_second_block() {
 /// signatures.
 // Shows: old-copy
 #[test]
-fn restored_disk_image_leads_to_no_slashable_signature() {
+fn seeded_restored_disk_image_leads_to_no_slashable_signature() {
     for seed in seeds(6) {
         let faulty = u8::try_from(seed % 4).expect("below four") + 1;
         let forgetful = faulty % 4 + 1;

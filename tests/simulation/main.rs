@@ -58,7 +58,7 @@ fn healthy_cluster_attests_in_the_first_round() {
 }
 
 #[test]
-fn all_duties_are_done_in_every_slot() {
+fn seeded_all_duties_are_done_in_every_slot() {
     for seed in seeds(3) {
         let mut world = World::seeded(seed).validators(2).with_all_duties().start();
         world.run_until(12);
@@ -71,7 +71,7 @@ fn all_duties_are_done_in_every_slot() {
 
 /// Some operators receive a block only after the attestation deadline.
 #[test]
-fn attestations_sent_at_the_head_event_are_all_included() {
+fn seeded_attestations_sent_at_the_head_event_are_all_included() {
     for seed in seeds(3) {
         let mut world = World::seeded(seed).validators(2).with_all_duties().with_head_events().start();
         world.run_until(12);
@@ -199,7 +199,7 @@ fn same_seed_gives_the_same_run() {
 
 // Shows: lossy-network
 #[test]
-fn four_operators_survive_one_crash_and_a_lossy_network() {
+fn seeded_four_operators_survive_one_crash_and_a_lossy_network() {
     for seed in seeds(40) {
         let mut world = World::seeded(seed).validators(2).start();
         world.disturb(0..5, Disturbance::LossPercent(30));
@@ -214,7 +214,7 @@ fn four_operators_survive_one_crash_and_a_lossy_network() {
 
 // Shows: too-many-offline
 #[test]
-fn two_of_four_operators_cannot_sign_until_a_third_returns() {
+fn seeded_two_of_four_operators_cannot_sign_until_a_third_returns() {
     for seed in seeds(10) {
         let mut world = World::seeded(seed).validators(4).start();
         world.crash(1, 2..10);
@@ -230,7 +230,7 @@ fn two_of_four_operators_cannot_sign_until_a_third_returns() {
 
 // Shows: network-split
 #[test]
-fn network_split_in_half_signs_nothing_until_it_heals() {
+fn seeded_network_split_in_half_signs_nothing_until_it_heals() {
     for seed in seeds(10) {
         let mut world = World::seeded(seed).validators(4).start();
         world.disturb(2..5, Disturbance::Split(BTreeSet::from([1, 2])));
@@ -245,7 +245,7 @@ fn network_split_in_half_signs_nothing_until_it_heals() {
 
 // Shows: one-way-link
 #[test]
-fn one_way_links_never_lead_to_two_decisions() {
+fn seeded_one_way_links_never_lead_to_two_decisions() {
     for seed in seeds(10) {
         let mut world = World::seeded(seed).validators(4).start();
         world.disturb(0..5, Disturbance::OneWay(1, 2));
@@ -271,7 +271,7 @@ fn high_latency_costs_no_extra_round() {
 
 // Shows: two-proposals
 #[test]
-fn one_byzantine_operator_of_four_causes_no_harm() {
+fn seeded_one_byzantine_operator_of_four_causes_no_harm() {
     for behaviour in BYZANTINE {
         for seed in seeds(6) {
             let number = u8::try_from(seed % 4).expect("below four") + 1;
@@ -339,7 +339,7 @@ fn withheld_signatures_cost_no_duty_and_are_reported() {
 /// The seed chooses the faults, at most as many as a cluster of this size must survive.
 // Shows: random-faults
 #[test]
-fn random_faults_cause_no_conflict_and_duties_recover() {
+fn seeded_random_faults_cause_no_conflict_and_duties_recover() {
     for seed in seeds(40) {
         let mut rng = ChaCha20Rng::seed_from_u64(seed);
         let operators = [4, 4, 4, 7][rng.random_range(0..4)];
@@ -380,7 +380,7 @@ fn random_faults_cause_no_conflict_and_duties_recover() {
 }
 
 #[test]
-fn operators_that_crash_during_a_duty_never_sign_twice() {
+fn seeded_operators_that_crash_during_a_duty_never_sign_twice() {
     for seed in seeds(25) {
         let mut world = World::seeded(seed).validators(3).start();
         for slot in 1..7 {
@@ -396,7 +396,7 @@ fn operators_that_crash_during_a_duty_never_sign_twice() {
 }
 
 #[test]
-fn restart_during_consensus_causes_no_conflicting_message() {
+fn seeded_restart_during_consensus_causes_no_conflicting_message() {
     for seed in seeds(25) {
         let mut world = World::seeded(seed).validators(2).start();
         // Half of the messages are lost, so that in some rounds only a part of the operators has prepared a

@@ -4,7 +4,8 @@
 //! parts       the part of each test, and its load on the machine
 //! workspace   packages and their test programs, as cargo describes them
 //! build       builds test programs, and makes jobs of their tests
-//! schedule    runs jobs next to each other, while later ones are still built
+//! searches    divides slow tests between the everyday and the long tests
+//! schedule    runs jobs next to each other, while later ones are still built; progress: says how far they are
 //! job         one process; home: its own user folders; speed: how many fit
 //! report      reads its output; excerpt: quotes its failures; summary: adds up all of them
 //! ```
@@ -22,8 +23,12 @@ mod job;
 #[allow(unreachable_pub, reason = "the crate of this file exports them")]
 mod marks;
 pub(crate) mod parts;
+mod progress;
 mod report;
 pub(crate) mod schedule;
+mod searches;
+#[path = "../../tests/support/kit/seed_split.rs"]
+mod seed_split;
 mod speed;
 mod summary;
 pub(crate) mod workspace;
@@ -73,7 +78,9 @@ fn run_parts(parts: &[Part]) -> Result<()> {
     let workspace = Workspace::read()?;
     parts::check_table(&workspace)?;
     schedule::run(|queue| {
-        let mut builder = Builder::default();
+        // No everyday test has a deadline to protect, and at a low priority they would crawl on a busy machine.
+        let mut builder =
+            if parts == [Part::Everyday] { Builder::at_normal_priority() } else { Builder::default() };
         builder.run("hearth", compile::hearth())?;
         for part in parts {
             add_part(*part, &workspace, &mut builder, queue)?;
@@ -92,7 +99,7 @@ fn run_parts(parts: &[Part]) -> Result<()> {
 /// Builds what a part needs, and adds its jobs to the queue.
 fn add_part(part: Part, workspace: &Workspace, builder: &mut Builder, queue: &Queue) -> Result<()> {
     match part {
-        Part::Everyday | Part::Processes | Part::Lodestar | Part::Crates => {}
+        Part::Everyday | Part::Processes | Part::Lodestar | Part::Searches | Part::Crates => {}
         Part::Window => {
             builder.screens()?;
             queue.add(checks_of_screens());
@@ -100,7 +107,15 @@ fn add_part(part: Part, workspace: &Workspace, builder: &mut Builder, queue: &Qu
         Part::Lints => queue.add(vec![format_check()]),
     }
     let programs: Vec<&Program> = workspace.programs().filter(|program| part.has_tests_of(program)).collect();
-    queue.add(builder.jobs(&programs, |program, test| parts::place(program, test).part == part)?);
+    let mut jobs = Vec::new();
+    for job in builder.jobs(&programs, |program, test| parts::place(program, test).part == part.in_table())? {
+        match part {
+            Part::Everyday => jobs.push(searches::limit_to_everyday(job)),
+            Part::Searches => jobs.extend(searches::limit_to_remainder(job)?),
+            _ => jobs.push(job),
+        }
+    }
+    queue.add(jobs);
     Ok(())
 }
 

@@ -17,13 +17,14 @@ mod marks;
 #[cfg(target_os = "linux")]
 pub mod network;
 pub mod search;
+mod seed_split;
+mod seeds;
 mod vectors;
 
 use std::ffi::OsStr;
 use std::fmt::Display;
 use std::fs::OpenOptions;
 use std::io::Write as _;
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 #[cfg(unix)]
@@ -39,6 +40,7 @@ use serde_json::Value;
 pub use disk::AMPLE_DISK;
 pub use home::enter_temporary_home;
 pub use marks::{LATE, NEVER_REPEAT};
+pub use seeds::seeds;
 pub use vectors::{own_vectors, vector, vector_json, vectors};
 
 /// [`LATE`] if a timeout has caused the failure, for assertions that also fail for other reasons.
@@ -116,15 +118,6 @@ pub fn write_program(path: &Path, text: &str) {
     let mut writer = writer.spawn().expect("a shell starts");
     writer.stdin.take().expect("it is a pipe").write_all(text.as_bytes()).expect("the shell reads it");
     assert!(writer.wait().expect("it was started here").success(), "{} cannot be written", path.display());
-}
-
-/// Seeds of a simulation: the first `usual` ones, or those in `HEARTH_SEEDS`, such as 1000 or 1000..2000.
-#[track_caller]
-pub fn seeds(usual: u64) -> Range<u64> {
-    let Ok(named) = std::env::var("HEARTH_SEEDS") else { return 0..usual };
-    let (first, end) = named.split_once("..").unwrap_or(("0", &named));
-    let number = |text: &str| text.parse().expect("HEARTH_SEEDS is a number, or two as in 1000..2000");
-    number(first)..number(end)
 }
 
 /// Decodes a text of hex digits, with or without `0x`, to exactly `N` bytes.

@@ -58,13 +58,23 @@ pub(crate) struct Builder {
     /// Warnings that were shown. Cargo repeats them in each build.
     warnings: BTreeSet<String>,
     has_screens: bool,
+    has_normal_priority: bool,
 }
 
 impl Builder {
+    /// A builder whose builds and jobs don't give way to other processes.
+    pub(crate) fn at_normal_priority() -> Self {
+        Self { has_normal_priority: true, ..Self::default() }
+    }
+
+    const fn niceness(&self) -> u8 {
+        if self.has_normal_priority { 0 } else { NICENESS }
+    }
+
     /// Runs a command that builds something.
     pub(crate) fn run(&mut self, what: &str, command: Command) -> Result<()> {
         print_line(&format!("Building {what}"));
-        let status = with_niceness(&command, NICENESS).stdin(Stdio::null()).status();
+        let status = with_niceness(&command, self.niceness()).stdin(Stdio::null()).status();
         if !status.with_context(|| format!("cannot start {}", shown(&command)))?.success() {
             bail!("cannot build {what}. The reason is above");
         }
@@ -102,6 +112,12 @@ impl Builder {
             }
             let wanted = tests.iter().filter(|test| is_wanted(program, test));
             jobs.extend(wanted.map(|test| job(program, &path, Some(test))));
+        }
+
+        if self.has_normal_priority {
+            for job in &mut jobs {
+                job.load.niceness = 0;
+            }
         }
         Ok(jobs)
     }
@@ -157,7 +173,7 @@ impl Builder {
         let mut command = compile::development("test", packages);
         command.args(BTreeSet::from_iter(programs.iter().map(|program| program.option())));
         command.args(["--no-run", "--message-format", "json"]);
-        let mut cargo = with_niceness(&command, NICENESS);
+        let mut cargo = with_niceness(&command, self.niceness());
         let mut cargo =
             cargo.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().context("cannot start cargo")?;
         let mut built = BTreeMap::new();
@@ -180,7 +196,7 @@ impl Builder {
 }
 
 /// Names of the tests of a built program.
-fn list(path: &Path) -> Result<Vec<String>> {
+pub(crate) fn list(path: &Path) -> Result<Vec<String>> {
     let output = Command::new(path)
         .args(["--list", "--format", "terse"])
         .args(SKIP_CHILDREN)

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Error, ErrorKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
@@ -35,7 +35,7 @@ pub(crate) struct Load {
     pub(crate) lane: Lane,
     /// Its part of the lane's capacity.
     pub(crate) weight: usize,
-    niceness: u8,
+    pub(crate) niceness: u8,
 }
 
 impl Load {
@@ -84,11 +84,16 @@ impl Job {
         Self { name: format!("{} again", self.name), command, ..self }
     }
 
+    /// The file in this folder that gets its output.
+    pub(crate) fn log_path(&self, logs: &Path) -> PathBuf {
+        let file_name = self.name.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-");
+        logs.join(format!("{file_name}.log"))
+    }
+
     /// Runs the program, and writes its output to a file in this folder. Names each failed test at once.
     pub(crate) fn run(self, logs: &Path) -> Finished {
         let began = Instant::now();
-        let file_name = self.name.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-");
-        let log = logs.join(format!("{file_name}.log"));
+        let log = self.log_path(logs);
         let skip_list = log.with_extension("skipped");
         let announce = |test: &str| {
             // A job of one test ends with it, and is named then.

@@ -1,7 +1,7 @@
 //! The part of each test, and its load on the machine.
 //!
 //! Each test has exactly one part, so both test commands together run all of them once. A test without a row only
-//! computes, and belongs to the part `crates`.
+//! computes, and belongs to the part `crates`. The part `searches` has no rows: it runs what the everyday tests leave out.
 
 use anyhow::{Result, ensure};
 use clap::ValueEnum;
@@ -22,6 +22,8 @@ pub(crate) enum Part {
     Lodestar,
     /// The screens in a browser, and the desktop app.
     Window,
+    /// The seeds and the slow searches that the everyday tests leave out.
+    Searches,
     /// The tests of the other crates, and the examples in the documentation.
     Crates,
     /// Format, lints, and the rules for sources and documents. Warnings fail it if CI is set.
@@ -36,7 +38,7 @@ impl Part {
     /// Its tools, besides Rust and a C compiler.
     pub(crate) const fn needs(self) -> &'static [Need] {
         match self {
-            Self::Everyday => &[],
+            Self::Everyday | Self::Searches => &[],
             Self::Processes | Self::Crates => &[Need::System],
             Self::Lodestar => &[Need::NodeJs],
             Self::Window => Need::ALL,
@@ -45,7 +47,13 @@ impl Part {
     }
 
     pub(crate) fn has_tests_of(self, program: &Program) -> bool {
-        place(program, "").part == self || rows_of(program).any(|row| row.place.part == self)
+        let part = self.in_table();
+        place(program, "").part == part || rows_of(program).any(|row| row.place.part == part)
+    }
+
+    /// The part under which the table lists this one's tests.
+    pub(crate) fn in_table(self) -> Self {
+        if self == Self::Searches { Self::Everyday } else { self }
     }
 }
 

@@ -7,11 +7,13 @@
 use std::cmp::Reverse;
 use std::path::Path;
 use std::sync::mpsc;
+use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 use xtask::steps::{print_line, target_folder};
 
 use super::job::{Finished, Job, Lane, Load};
+use super::progress::{PROGRESS_INTERVAL, Progress};
 use super::speed::Capacity;
 use super::summary::Summary;
 
@@ -80,8 +82,16 @@ fn run_all(
         let mut waiting: Vec<Job> = Vec::new();
         let mut running: Vec<Load> = Vec::new();
         let mut built = None;
+        let mut progress = Progress::default();
+        let began = Instant::now();
         loop {
-            match events.recv()? {
+            // This thread holds a sender, so the only error is a timeout.
+            let Ok(event) = events.recv_timeout(PROGRESS_INTERVAL) else {
+                print_line(&progress.describe(began.elapsed(), waiting.len(), built.is_none()));
+                continue;
+            };
+
+            match event {
                 Event::Added(jobs) => {
                     waiting.extend(jobs);
                     waiting.sort_by_key(|job| Reverse(job.seconds));
@@ -91,6 +101,7 @@ fn run_all(
                     if let Some(place) = running.iter().position(|load| *load == finished.job.load) {
                         running.swap_remove(place);
                     }
+                    progress.finish(&finished.job);
                     done(*finished);
                 }
             }
@@ -99,6 +110,7 @@ fn run_all(
             {
                 let job = waiting.remove(place);
                 running.push(job.load);
+                progress.start(&job, logs);
                 let sender = sender.clone();
                 scope.spawn(move || drop(sender.send(Event::Finished(Box::new(job.run(logs))))));
             }

@@ -240,7 +240,7 @@ impl Hasher for Spread {
 
 // Shows: false-proposal
 #[test]
-fn no_history_of_six_events_ends_with_a_slashable_vote() {
+fn thorough_no_history_of_six_events_ends_with_a_slashable_vote() {
     let epochs = || 0..EPOCHS as u8;
     let pairs: Vec<(u8, u8)> =
         epochs().flat_map(|target| (0..=target).map(move |source| (source, target))).collect();

@@ -298,13 +298,14 @@ fn found(world: World) -> Vec<(u64, String)> {
 /// Checks that a seed ends with a slashable pair if the signing gate is not used.
 fn assert_unsafe_without_check(world: World) {
     let world = World { signing_gate: false, ..world };
-    let finds = seeds(SEEDS).any(|seed| Simulation::new(world, seed).run().is_some());
+    // Not every seed finds a pair, so this always searches the whole range. It stops at the first one.
+    let finds = (0..SEEDS).any(|seed| Simulation::new(world, seed).run().is_some());
     assert!(finds, "{world:?} finds nothing: the test cannot fail");
 }
 
 // Shows: old-history
 #[test]
-fn lost_histories_and_liars_cause_no_slashable_pair() {
+fn seeded_lost_histories_and_liars_cause_no_slashable_pair() {
     for operators in [4, 5, 7] {
         let liars = faulty_tolerated(operators) as u8;
         let world = World { operators, liars, charons: 0, loss: Loss::Traced, signing_gate: true };
@@ -315,7 +316,7 @@ fn lost_histories_and_liars_cause_no_slashable_pair() {
 
 // Shows: old-history
 #[test]
-fn reset_computers_are_safe_while_one_signer_remembers() {
+fn seeded_reset_computers_are_safe_while_one_signer_remembers() {
     for (operators, liars) in [(3, 0), (4, 0), (7, 0), (4, 1), (7, 2)] {
         let world = World { operators, liars, charons: 0, loss: Loss::Traceless, signing_gate: true };
         assert_eq!(found(world), [], "{world:?}");
@@ -324,7 +325,7 @@ fn reset_computers_are_safe_while_one_signer_remembers() {
 }
 
 #[test]
-fn liar_among_permissive_programs_causes_no_slashable_pair() {
+fn seeded_liar_among_permissive_programs_causes_no_slashable_pair() {
     for (operators, liars, charons) in [(4, 1, 2), (4, 1, 1), (7, 2, 3)] {
         let world = World { operators, liars, charons, loss: Loss::Traced, signing_gate: true };
         assert_eq!(found(world), [], "{world:?}");

@@ -142,7 +142,7 @@ fn transcript_of_the_specification_is_matched_byte_by_byte() {
 
 /// Messages of a seeded ceremony, compared byte by byte with a stored vector. `UPDATE=1` rewrites the vector.
 #[test]
-fn seeded_ceremony_sends_the_stored_messages() {
+fn ceremony_with_a_fixed_seed_sends_the_stored_messages() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/frost-2-of-3.json");
     let rounds = begin(3, 2, 2, 42);
     let message = |round: &RoundOne| -> Value {

@@ -111,7 +111,16 @@ impl Search {
 
 #[test]
 fn dishonest_member_takes_and_freezes_nothing() {
-    let (mut kinds, seeds) = (BTreeSet::new(), seeds(100));
+    search_seeds(0..3);
+}
+
+#[test]
+fn thorough_dishonest_member_takes_and_freezes_nothing() {
+    search_seeds(seeds(100));
+}
+
+fn search_seeds(seeds: std::ops::Range<u64>) {
+    let mut kinds = BTreeSet::new();
     for seed in seeds.clone() {
         let result = std::panic::catch_unwind(|| {
             let mut search = Search::new(seed);

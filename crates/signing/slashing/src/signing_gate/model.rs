@@ -538,7 +538,7 @@ const QUIET: Bounds =
 
 // Shows: earlier-program, split-bound
 #[test]
-fn no_order_of_starts_signs_next_to_an_earlier_program() {
+fn thorough_no_order_of_starts_signs_next_to_an_earlier_program() {
     search(World::after_split(Bounds { epochs: 4, crashes: 1, decisions: 1, ..QUIET }));
 }
 
@@ -558,7 +558,7 @@ fn no_restart_ends_the_bound_of_a_split_key() {
 
 // Shows: later-program
 #[test]
-fn no_order_of_returns_signs_next_to_a_program_with_the_combined_key() {
+fn thorough_no_order_of_returns_signs_next_to_a_program_with_the_combined_key() {
     search(World::running(Bounds { epochs: 3, crashes: 2, decisions: 1, may_combine: true, ..QUIET }));
 }
 

@@ -116,7 +116,7 @@ fn damaged_or_foreign_file_is_rejected_unchanged() {
 }
 
 #[test]
-fn changed_byte_is_detected_or_harmless() {
+fn thorough_changed_byte_is_detected_or_harmless() {
     let folder = recorded();
     let whole = fs::read(database(folder.path())).unwrap();
     let mut noticed = 0;

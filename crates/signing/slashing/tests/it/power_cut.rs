@@ -32,7 +32,7 @@ struct Recording {
 
 // Shows: power-cut
 #[test]
-fn log_cut_at_any_length_keeps_earlier_permits() {
+fn thorough_log_cut_at_any_length_keeps_earlier_permits() {
     let recording = record();
     let frames = (recording.log.len() - LOG_HEADER) / FRAME;
     assert!(frames > 20, "{frames} frames");

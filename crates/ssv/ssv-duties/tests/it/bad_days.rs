@@ -13,7 +13,7 @@ use hearth_world::clients::Route;
 use runner::{Committee, NEWCOMER, THIEF};
 
 #[test]
-fn bad_days_cause_no_slashable_pair_and_signing_recovers() {
+fn seeded_bad_days_cause_no_slashable_pair_and_signing_recovers() {
     let mut failed = Vec::new();
     for seed in seeds(3) {
         let day = BadDay::draw(seed, Scope::Committee);
@@ -25,7 +25,7 @@ fn bad_days_cause_no_slashable_pair_and_signing_recovers() {
 }
 
 #[test]
-fn two_beacon_nodes_on_a_wrong_chain_get_no_vote_in_any_round() {
+fn seeded_two_beacon_nodes_on_a_wrong_chain_get_no_vote_in_any_round() {
     for seed in seeds(2) {
         assert_eq!(play(&BadDay::two_on_a_wrong_chain(seed)), Ok(Ending::Recovered), "seed {seed}");
     }

@@ -83,7 +83,7 @@ fn quorum_that_an_operator_misses_while_it_looks_for_its_first_peers_raises_no_s
 /// There is an attestation in every slot. With one operator offline, each restart costs those of its own slots.
 // Shows: committee-rolling-restart
 #[test]
-fn rolling_restart_with_one_operator_offline_loses_only_the_duties_without_a_quorum() {
+fn seeded_rolling_restart_with_one_operator_offline_loses_only_the_duties_without_a_quorum() {
     for seed in seeds(2) {
         let mut world = running_committee(seed, &[0, 1, 2, 3]);
         world.stop(3);

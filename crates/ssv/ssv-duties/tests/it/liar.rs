@@ -102,7 +102,7 @@ fn disturb(world: &mut World) {
 
 // Shows: committee-liar
 #[test]
-fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
+fn seeded_dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
     for seed in seeds(3) {
         let mut world =
             World::new(seed, chain_spec(ForkName::Gloas, 4), 4, 2, |chain| chain.with_blocks_every(3));

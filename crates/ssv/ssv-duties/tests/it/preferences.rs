@@ -143,7 +143,7 @@ fn leader_that_restarts_together_with_its_beacon_node_alarms_every_operator() {
 /// Two honest operators share a limit, and the third has any default. The dishonest one sends any preferences, valid
 /// or not, to some of them. The world fails if a peer rejects a message of an honest operator.
 #[test]
-fn dishonest_operator_neither_prevents_the_preferences_nor_chooses_their_values() {
+fn seeded_dishonest_operator_neither_prevents_the_preferences_nor_chooses_their_values() {
     const LIAR: usize = 3;
     const LIMITS: [u64; 4] = [36, 60, SCHEDULED, 900];
     for seed in seeds(4) {

@@ -174,7 +174,7 @@ fn early_round_supports_no_other_target() {
 }
 
 #[test]
-fn operator_that_chooses_its_listeners_costs_no_round_but_its_own() {
+fn seeded_operator_that_chooses_its_listeners_costs_no_round_but_its_own() {
     for seed in seeds(6) {
         let mut world = world(seed, 4, 4);
         let faulty: usize = world.rng.random_range(0..4);

@@ -10,7 +10,7 @@ use hearth_world::status::{FAULT_PAIRS, JudgedWorld, judge_status};
 use crate::world::{FIRST, World};
 
 #[test]
-fn status_promises_only_duties_that_the_committee_performs() {
+fn seeded_status_promises_only_duties_that_the_committee_performs() {
     for seed in seeds(FAULT_PAIRS) {
         let world = World::new(seed, chain_spec(ForkName::Gloas, 4), 4, 1, |chain| chain);
         judge_status(world, FIRST, seed);

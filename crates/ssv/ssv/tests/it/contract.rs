@@ -327,7 +327,7 @@ fn random_logs(pool: &[KeyShares], rng: &mut ChaCha20Rng) -> Vec<ContractLog> {
 }
 
 #[test]
-fn state_after_a_reorganization_equals_the_direct_one() {
+fn thorough_state_after_a_reorganization_equals_the_direct_one() {
     let pool: Vec<_> = (0..12).map(|at| shares(at % 3, at / 3)).collect();
     let mut accepted = 0;
     for seed in 0..30 {

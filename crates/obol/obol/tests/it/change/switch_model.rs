@@ -340,7 +340,7 @@ fn report(outcome: Result<usize, String>) {
 
 // Shows: agreed-switch, interrupting-change
 #[test]
-fn at_most_one_of_two_changes_comes_into_force() {
+fn thorough_at_most_one_of_two_changes_comes_into_force() {
     search([RENEWAL, FIRST_REPLACED], 3, true);
     search([SECOND_REPLACED, FIRST_REPLACED], 3, false);
     search([RENEWAL, DISHONEST_REMOVED], 3, true);
@@ -348,7 +348,7 @@ fn at_most_one_of_two_changes_comes_into_force() {
 
 // Shows: interrupting-change
 #[test]
-fn honest_operators_sign_after_two_changes() {
+fn thorough_honest_operators_sign_after_two_changes() {
     search([SECOND_REPLACED, FIRST_REPLACED], 4, false);
 }
 

@@ -438,7 +438,7 @@ fn change(cluster: &Cluster, operators: usize, rng: &mut ChaCha20Rng) -> Change 
 
 // Shows: failed-change
 #[test]
-fn change_ends_with_the_old_cluster_or_a_complete_new_one() {
+fn seeded_change_ends_with_the_old_cluster_or_a_complete_new_one() {
     for seed in seeds(16) {
         let mut rng = ChaCha20Rng::seed_from_u64(seed);
         // Large clusters are slower, and none of the rules depends on the size.

@@ -248,12 +248,12 @@ fn no_restart_or_pause_of_a_committee_ends_the_bound_of_a_new_validator() {
 
 // Shows: committee-lost-history
 #[test]
-fn no_loss_of_a_history_in_a_committee_leads_to_a_slashable_pair() {
+fn thorough_no_loss_of_a_history_in_a_committee_leads_to_a_slashable_pair() {
     Committee::new(Bounds { epochs: 3, crashes: 1, decisions: 2, losses: &[0, 1, 2], ..QUIET }, 1).search();
 }
 
 // Shows: committee-pause
 #[test]
-fn committee_signs_after_any_pause_without_a_justified_epoch() {
+fn thorough_committee_signs_after_any_pause_without_a_justified_epoch() {
     Committee::new(Bounds { epochs: 3, crashes: 3, decisions: 1, ..QUIET }, 1).search();
 }
