@@ -13,7 +13,10 @@ use crate::reading::{Event, Finalized, Reading};
 use crate::roster::Roster;
 use crate::stake::Phase;
 
-/// Payments are summed, so it grows only when money leaves the Safe or logs are missing.
+/// Keeps a beacon node that alternates between two answers from growing the ledger forever.
+const MAX_RECORDS_FOR_PHASE_CHANGES: usize = 1_000;
+
+/// Payments are summed, so it grows only when money leaves the Safe, logs are missing, or the phase changes.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Ledger {
     /// Last block in it, with the Safe's balance and nonce there.
@@ -148,16 +151,19 @@ impl Ledger {
         }
     }
 
-    /// A report that the stake is complete must not outlive its correction. Only the first such report is new, so that a
-    /// flapping beacon node can't grow the ledger.
+    /// A beacon node's earlier word about the stake must not outlive its correction.
     fn is_new_phase(&self, phase: Phase) -> bool {
         let mut recorded = self.records.iter().filter_map(|record| match record {
             Record::Balance { phase, .. } => Some(*phase),
             _ => None,
         });
+        if recorded.next_back() == Some(phase) {
+            return false;
+        }
+
         match phase {
-            Phase::Funding => recorded.next_back() != Some(phase),
-            Phase::Staking => recorded.all(|earlier| earlier != phase),
+            Phase::Funding => true,
+            Phase::Staking => self.records.len() < MAX_RECORDS_FOR_PHASE_CHANGES,
             Phase::Unclear => false,
         }
     }

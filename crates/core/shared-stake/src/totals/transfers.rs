@@ -86,7 +86,11 @@ impl Replay<'_> {
         if self.totals.is_fully_deposited() || payout.iter().all(|wei| wei.is_zero()) {
             return false;
         }
-        self.phase == Phase::Unclear || self.totals.above_held(payout) <= self.totals.unassigned
+
+        // A node that has missed the deposits doubts all rewards, and would take every payout for a possible refund.
+        let from_others =
+            if self.totals.has_blind_spot { self.totals.unassigned } else { self.totals.assignable() };
+        self.phase == Phase::Unclear || self.totals.above_held(payout) <= from_others
     }
 
     /// Books money that wasn't held for its recipient. Returns how much of it was certainly common money.

@@ -164,6 +164,23 @@ fn refund_that_a_direct_completion_overtakes_is_not_offered_again() {
 }
 
 #[test]
+fn contributions_that_another_tool_returned_after_a_direct_completion_are_not_offered_again() {
+    let mut world = paid_by(3);
+    world.nodes[0].has_blocks = true;
+    world.chain.mine().deposits.push(32 * ETH);
+    world.chain.finalize();
+    world.gossip();
+
+    send(&mut world, 3, 200, 8 * ETH);
+    world.act_outside(world.distribution(&[8 * ETH; 4]).action);
+    world.gossip();
+
+    world.chain.reward(32 * ETH);
+    world.chain.finalize();
+    assert_eq!(world.propose(&refund(Scope::Excess)), Err(Refusal::NothingToRefund));
+}
+
+#[test]
 fn beacon_node_that_briefly_denies_a_direct_completion_makes_no_rewards_assignable() {
     let mut world = paid_by(4);
     let denial = world.node(0).reading.stake;
@@ -178,8 +195,10 @@ fn beacon_node_that_briefly_denies_a_direct_completion_makes_no_rewards_assignab
         world.gossip();
     }
     assert_eq!(world.review(&[ETH]), Err(Refusal::AboveDue));
+
+    send(&mut world, 0, 200, 4 * ETH);
     world.run(&PAYOUT);
-    assert_eq!(world.received(), [11 * ETH; 4]);
+    assert_eq!(world.received(), [12 * ETH; 4]);
 }
 
 #[test]
