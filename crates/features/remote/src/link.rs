@@ -258,7 +258,7 @@ async fn login_timeout(output: &Output) -> ProblemKind {
 
 /// In check mode, Tailscale SSH sends a link and waits until the owner has opened it.
 fn may_await_approval(output: &Output) -> bool {
-    output.server_message().contains("https://")
+    output.server_message().contains("To authenticate, visit")
 }
 
 /// Shows the server's banner while a login is pending.
@@ -322,6 +322,7 @@ mod tests {
     async fn login_waits_longer_after_a_link_and_is_not_called_unreachable() {
         for (banner, expected, wait) in [
             ("Authorized use only", ProblemKind::Unreachable, SILENCE),
+            ("Our terms: https://host.example/terms", ProblemKind::Unreachable, SILENCE),
             ("# To authenticate, visit: https://login.example/a/1", ProblemKind::NotApproved, APPROVAL_TIMEOUT),
         ] {
             let output = Output::new().unwrap();

@@ -83,7 +83,7 @@ fn classify_ssh_failure(log: &str, server_message: &str) -> ProblemKind {
     }
 
     // Tailscale SSH refuses a user by sending a banner and hanging up.
-    if verdict.starts_with("Connection closed by") && !server_message.is_empty() {
+    if verdict.starts_with("Connection closed by") && server_message.to_lowercase().contains("tailscale") {
         return ProblemKind::Refused;
     }
     ProblemKind::Unreachable
@@ -122,6 +122,7 @@ mod tests {
             (denied, changed, Refused),
             ("Connection to 192.0.2.7 port 22 timed out", denied, Unreachable),
             (closed, "", Unreachable),
+            (closed, "Authorized use only", Unreachable),
             (closed, "tailscale: failed to evaluate SSH policy", Refused),
             (proxy_closed, "ssh: connect to host jump port 22: No route to host", Unreachable),
             (proxy_closed, denied, Unexpected),
