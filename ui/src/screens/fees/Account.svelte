@@ -22,7 +22,7 @@
   import Wait from "../stake/Wait.svelte";
   import WalletError from "../stake/WalletError.svelte";
   import Warnings from "../stake/Warnings.svelte";
-  import { AccountModel } from "./account.svelte";
+  import { AccountModel } from "./account-model.svelte";
   import Balances from "./Balances.svelte";
   import ChangeDialog from "./ChangeDialog.svelte";
   import Lookup from "./Lookup.svelte";

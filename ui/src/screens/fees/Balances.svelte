@@ -10,7 +10,7 @@
   import type { SsvDirectory } from "../../model/ssv-directory.svelte";
   import { clusterWords, hasQuorum } from "../ssv/words";
   import Figure from "../stake/Figure.svelte";
-  import type { AccountModel } from "./account.svelte";
+  import type { AccountModel } from "./account-model.svelte";
   import { balanceChange, ofGroup } from "./change";
 
   /** Balance for each group of operators, with its transaction. */

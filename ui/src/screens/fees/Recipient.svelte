@@ -6,7 +6,7 @@
   import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
-  import type { AccountModel } from "./account.svelte";
+  import type { AccountModel } from "./account-model.svelte";
   import { ofGroup } from "./change";
 
   /** Another fee recipient. It applies to the whole account, so any of its groups serves. */

@@ -6,7 +6,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import type { SsvDirectory } from "../../model/ssv-directory.svelte";
-  import type { AccountModel } from "./account.svelte";
+  import type { AccountModel } from "./account-model.svelte";
   import { ofGroup } from "./change";
 
   /** Steps to other operators. The first transaction is a removal. */

@@ -7,7 +7,7 @@
   import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { dutyWords } from "../ssv/words";
-  import type { AccountModel } from "./account.svelte";
+  import type { AccountModel } from "./account-model.svelte";
 
   /** Latest duties of each validator, with one way to end them. */
   let { model, validators, kind }: { model: AccountModel; validators: SsvDuties[]; kind: "exit" | "remove" } = $props();
