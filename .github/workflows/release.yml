@@ -29,7 +29,7 @@ jobs:
       - name: Compare the tag with the version
         id: check
         run: |
-          version=$(cargo --locked xtask release --check ${TAG:+--tag "$TAG"})
+          version=$(cargo --locked xtask release --check ${TAG:+--tag "$TAG"}) || { echo "$version"; exit 1; }
           echo "version=$version" >>"$GITHUB_OUTPUT"
         env:
           TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
@@ -131,13 +131,14 @@ jobs:
           path: target/packages
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-out.ps1
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-paths.ps1
-      - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-service.ps1
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: assets-windows
           path: target/packages
           if-no-files-found: error
           overwrite: true
+      # The service is optional, so a failure marks the run without holding back the package.
+      - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-service.ps1
 
   macos-build:
     needs: check
@@ -215,13 +216,14 @@ jobs:
           name: macos-signed
           path: target/packages
       - run: installers/macos/try-out.sh target/packages/*.dmg
-      - run: installers/macos/try-service.sh
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: assets-macos
           path: target/packages
           if-no-files-found: error
           overwrite: true
+      # The service is optional, so a failure marks the run without holding back the package.
+      - run: installers/macos/try-service.sh
 
   # These two jobs test development builds beyond checks.yml. A failure marks the run, but holds back no package.
   windows-tests:

@@ -1,6 +1,4 @@
-//! Packs the relocations of `hearth` where the C library can read that form.
-//!
-//! The node and each signer load all of them at their start. Unpacked, they are over 4 MB.
+//! Sets the version text and the linker options of `hearth`.
 
 #[path = "build/version.rs"]
 mod version;
@@ -15,6 +13,16 @@ fn main() {
     version::export();
 
     println!("cargo::rerun-if-changed=build.rs");
+
+    // Windows gives the main thread 1 MiB of stack, an eighth of what the tests have on Linux.
+    if env::var("TARGET").is_ok_and(|target| target.ends_with("-windows-msvc")) {
+        println!("cargo::rustc-link-arg-bins=/STACK:8388608");
+    }
+    pack_relocations();
+}
+
+/// The node and each signer load all relocations at their start. Unpacked, they are over 4 MB.
+fn pack_relocations() {
     println!("cargo::rerun-if-env-changed=HEARTH_PORTABLE");
 
     // A release must also run on an older glibc than the one that it is built with.
