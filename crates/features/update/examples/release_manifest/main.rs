@@ -2,6 +2,7 @@
 
 #![allow(clippy::print_stdout, reason = "a tool for the publisher")]
 
+mod assets;
 mod certify;
 mod files;
 mod one_signature;

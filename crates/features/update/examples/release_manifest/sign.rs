@@ -4,22 +4,18 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use hearth_files::data_format;
 use hearth_update::{
-    Certificates, Download, Expected, Manifest, SignedText, SystemRelease, TextKind, Timestamp, Version,
-    minisign_signature,
+    Certificates, Expected, Manifest, SignedText, TextKind, Timestamp, Version, minisign_signature,
 };
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use crate::files::{read, read_json, write};
 use crate::one_signature::OneSignature;
 use crate::signer::{Keys, Signer};
-use crate::{after, millis};
+use crate::{after, assets, millis};
 
-/// Names of the programs. All other files are packages.
-const PROGRAMS: [&str; 2] = ["hearth", "hearth-app"];
 /// Signed manifest in the folder of a release, and the same while signatures are missing.
 const MANIFEST: &str = "updates.json";
 const DRAFT: &str = "updates.draft.json";
@@ -35,10 +31,10 @@ pub(crate) struct Arguments {
     /// The workspace's Cargo.toml at the released commit, which has the version.
     #[arg(long, default_value = "Cargo.toml")]
     cargo_toml: PathBuf,
-    /// Folder of the release, with a subfolder of files for each system, such as linux-x86_64.
+    /// Folder with the GitHub release's files, or with a subfolder for each system, such as linux-x86_64.
     #[arg(long)]
     files: PathBuf,
-    /// Address of each file, with {system} and {file}.
+    /// Address of each file, with {file} and optionally {system}.
     #[arg(long)]
     url: String,
     /// Days until the manifest expires. Sign it again before.
@@ -129,6 +125,7 @@ fn manifest(release: &Arguments, now: Timestamp) -> Result<Manifest> {
         None => workspace_version(&release.cargo_toml).context("Can't read the version. Check --cargo-toml")?,
     };
 
+    let systems = assets::by_system(&release.files, &version, &release.url)?;
     Ok(Manifest {
         latest_fork: latest_fork.unwrap_or(hearth_types::ForkName::LATEST.number()),
         // Increases by itself, without a file that remembers the last one.
@@ -139,7 +136,7 @@ fn manifest(release: &Arguments, now: Timestamp) -> Result<Manifest> {
         security,
         works_with,
         writes: writes.unwrap_or(data_format::WRITES),
-        systems: systems(release)?,
+        systems,
     })
 }
 
@@ -172,41 +169,4 @@ fn same_release(begun: &SignedText, own: Manifest) -> Result<Manifest> {
         "The first signer has signed other notes, addresses or further files."
     );
     Ok(own)
-}
-
-/// Programs and packages in the folders of all systems.
-fn systems(release: &Arguments) -> Result<BTreeMap<String, SystemRelease>> {
-    let mut systems = BTreeMap::new();
-    for folder in fs::read_dir(&release.files).with_context(|| release.files.display().to_string())? {
-        let folder = folder?;
-        if !folder.path().is_dir() {
-            continue;
-        }
-        let system = folder.file_name().to_string_lossy().into_owned();
-        let mut files = SystemRelease::default();
-        for file in fs::read_dir(folder.path()).with_context(|| format!("folder {system}"))? {
-            let file = file?;
-            let name = file.file_name().to_string_lossy().into_owned();
-            let content = read(&file.path())?;
-            let program = name.trim_end_matches(".exe");
-            let is_program = PROGRAMS.contains(&program);
-            let called = if is_program { program } else { name.as_str() };
-            let download = Download {
-                url: release.url.replace("{system}", &system).replace("{file}", &name),
-                name: called.to_owned(),
-                bytes: u64::try_from(content.len())?,
-                sha256: hex::encode(Sha256::digest(&content)),
-            };
-            if is_program { files.programs.push(download) } else { files.packages.push(download) }
-        }
-        // Each signer must get the same list.
-        for list in [&mut files.programs, &mut files.packages] {
-            list.sort_by(|one, other| one.name.cmp(&other.name));
-        }
-        systems.insert(system, files);
-    }
-    if systems.is_empty() {
-        bail!("{} has no folder for a system", release.files.display());
-    }
-    Ok(systems)
 }

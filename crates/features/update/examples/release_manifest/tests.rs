@@ -127,6 +127,33 @@ fn release_is_published_only_with_two_root_keys_and_two_signing_keys() {
     assert_eq!((manifest.version.to_string(), signers.len()), ("0.2.0".to_owned(), 2));
 }
 
+#[test]
+fn files_of_a_github_release_are_signed_for_their_systems() {
+    let desk = Desk::certified();
+    for file in
+        ["update-windows-x86_64-hearth.exe", "update-windows-x86_64-hearth-app.exe", "Hearth_0.2.0_aarch64.dmg"]
+    {
+        desk.write(&format!("files/{file}"), file);
+    }
+    assert!(desk.sign(4, NOW).unwrap_err().contains("hearth_0.2.0_x64-setup.exe is missing"));
+    desk.write("files/hearth_0.2.0_x64-setup.exe", "installer");
+
+    fs::rename(desk.path("files/linux-x86_64"), desk.path("files/windows-x86_64")).unwrap();
+    assert!(desk.sign(4, NOW).unwrap_err().contains("a second hearth"));
+    fs::remove_dir_all(desk.path("files/windows-x86_64")).unwrap();
+
+    desk.sign(4, NOW).unwrap();
+    desk.sign(5, NOW).unwrap();
+    let signed: SignedText = serde_json::from_slice(&desk.published().unwrap()).unwrap();
+    let manifest: Manifest = serde_json::from_str(&signed.manifest).unwrap();
+    assert_eq!(Vec::from_iter(manifest.systems.keys()), ["macos-aarch64", "windows-x86_64"]);
+
+    let windows = manifest.of("windows-x86_64");
+    assert_eq!(Vec::from_iter(windows.programs.iter().map(|file| &file.name)), ["hearth", "hearth-app"]);
+    assert_eq!(windows.programs[0].url, "https://example.org/update-windows-x86_64-hearth.exe");
+    assert_eq!(windows.packages[0].name, "hearth_0.2.0_x64-setup.exe");
+}
+
 // Shows: second-signer
 #[test]
 fn second_signer_signs_only_what_it_has_itself() {
