@@ -234,6 +234,8 @@ impl<'a> Scenario<'a> {
         }
         let keystore = self.path("node/validator_keys/passwords.sealed");
         let descriptor = Command::new("powershell.exe")
+            // With the module path of PowerShell 7, Windows PowerShell can't load `Get-Acl`.
+            .env_remove("PSModulePath")
             .args(["-NoProfile", "-Command", &format!("(Get-Acl -LiteralPath '{keystore}').Sddl")])
             .output()?;
         let descriptor = text_of(&descriptor);
