@@ -53,6 +53,11 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     }
     create(&folder.join(ORIGIN), from.to_string_lossy().as_bytes(), PRIVATE)?;
     sync_folder(&folder)?;
+
+    // Unlike Unix, Windows would replace the file with the folder.
+    if to.is_file() {
+        return Err(ErrorKind::NotADirectory.into());
+    }
     match fs::rename(&folder, to) {
         // Another process was faster.
         Err(_) if to.is_dir() => Ok(()),
