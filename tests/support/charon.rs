@@ -210,8 +210,9 @@ fn node_without_a_port_opens_none() {
     let spec = crate::new_chain(2_000, 2);
     let around = Environment { beacon: "http://127.0.0.1:1", relay: "/ip4/127.0.0.1/tcp/1", spec: &spec };
     for (port, expected) in [(None, None), (Some(3_610), Some("--p2p-tcp-address=127.0.0.1:3610"))] {
-        // This program only ends.
-        let node = Charon::start(Path::new("true"), &folder, port, around, &[]);
+        // The test binary exists on every system, and exits at once because it doesn't know these options.
+        let program = std::env::current_exe().expect("a running test has a path");
+        let node = Charon::start(&program, &folder, port, around, &[]);
         let mut options = node.command.get_args().filter_map(|option| option.to_str());
         assert_eq!(options.find(|option| option.starts_with("--p2p-tcp-address")), expected);
     }

@@ -260,10 +260,10 @@ pub fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) -> St
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use super::*;
 
-    #[cfg(unix)]
     #[test]
     fn program_stops_after_an_unexpected_line() {
         let mut command = Command::new("sh");
@@ -272,7 +272,6 @@ mod tests {
         assert_eq!(ended.unwrap_err().to_string(), "warm is unexpected");
     }
 
-    #[cfg(unix)]
     #[test]
     fn nice_command_keeps_its_arguments_folder_and_variables() {
         let mut command = Command::new("sh");

@@ -258,8 +258,8 @@ mod tests {
             let found = only_cluster(home.path().to_owned(), |cluster| format!("with {}", cluster.display()));
             assert_eq!(found.as_ref().ok(), expected.map(|folder| home.path().join(folder)).as_ref(), "{name}");
             let message = found.err().map(|error| error.to_string()).unwrap_or_default();
-            for cluster in ["clusters/family", "clusters/office"] {
-                let command = format!("\n  with {}", home.path().join(cluster).display());
+            for cluster in ["family", "office"] {
+                let command = format!("\n  with {}", home.path().join("clusters").join(cluster).display());
                 assert_eq!(message.contains(&command), expected.is_none(), "{name}: {message}");
             }
         }

@@ -134,7 +134,7 @@ mod tests {
         ] {
             assert_eq!(is_unsupported(&kind.into()), passes, "{kind}");
         }
-        assert!(sync_folder(Path::new("/absent")).is_err());
+        assert_eq!(sync_folder(Path::new("/absent")).is_err(), cfg!(unix), "only Unix syncs folders");
         assert_eq!(parent(Path::new("file")), Path::new("."));
     }
 }

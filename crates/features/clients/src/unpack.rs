@@ -91,13 +91,16 @@ impl Unpacked<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::env::consts::EXE_SUFFIX;
     use std::io::Write;
 
     use super::*;
     use crate::Catalogue;
 
-    /// Archive with these files. A name with `->` is a link.
+    /// Archive with these files. A name with `->` is a link. `.exe` stands for this system's executable suffix.
     fn archive(kind: &str, names: &[&str]) -> Vec<u8> {
+        let names = Vec::from_iter(names.iter().map(|name| name.replace(".exe", EXE_SUFFIX)));
+        let names = names.iter().map(String::as_str);
         if kind == ".zip" {
             let mut zip = zip::ZipWriter::new(io::Cursor::new(Vec::new()));
             let options = zip::write::SimpleFileOptions::default();
@@ -112,7 +115,7 @@ mod tests {
         let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast()));
         for name in names {
             let mut header = tar::Header::new_old();
-            let (name, target) = name.split_once(" -> ").map_or((*name, None), |(name, to)| (name, Some(to)));
+            let (name, target) = name.split_once(" -> ").map_or((name, None), |(name, to)| (name, Some(to)));
             // The library refuses to write some of these names.
             header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
             if let Some(target) = target {
@@ -126,21 +129,20 @@ mod tests {
         tar.into_inner().unwrap().finish().unwrap()
     }
 
-    #[cfg(unix)]
     #[test]
     fn program_is_found_below_any_top_folder_and_no_file_leaves_the_folder() {
         let catalogue = Catalogue::built_in();
         for kind in [".tar.gz", ".zip"] {
             for (client, names, home) in [
-                ("Geth", &["./geth-1.17/COPYING", "./geth-1.17/geth"][..], Ok("geth-1.17")),
-                ("Geth", &["doc/geth", "geth"], Ok("")),
-                ("Java", &["jre/Contents/Home/bin/java"], Ok("jre/Contents/Home")),
-                ("Geth", &["up -> ..", "up/evil", "geth"], Ok("")),
-                ("Geth", &["geth", "../evil"], Err("leaves")),
-                ("Geth", &["geth", r"a\..\..\evil"], Err("leaves")),
-                ("Geth", &["geth", "/evil"], Err("leaves")),
-                ("Geth", &["geth", "C:evil"], Err("leaves")),
-                ("Geth", &["geth -> /bin/sh"], Err("has no")),
+                ("Geth", &["./geth-1.17/COPYING", "./geth-1.17/geth.exe"][..], Ok("geth-1.17")),
+                ("Geth", &["doc/geth.exe", "geth.exe"], Ok("")),
+                ("Java", &["jre/Contents/Home/bin/java.exe"], Ok("jre/Contents/Home")),
+                ("Geth", &["up -> ..", "up/evil", "geth.exe"], Ok("")),
+                ("Geth", &["geth.exe", "../evil"], Err("leaves")),
+                ("Geth", &["geth.exe", r"a\..\..\evil"], Err("leaves")),
+                ("Geth", &["geth.exe", "/evil"], Err("leaves")),
+                ("Geth", &["geth.exe", "C:evil"], Err("leaves")),
+                ("Geth", &["geth.exe -> /bin/sh"], Err("has no")),
             ] {
                 let folder = tempfile::tempdir().unwrap();
                 let file = folder.path().join("file");

@@ -380,12 +380,10 @@ mod tests {
         assert!(matches!(&mixed, CombineError::OtherCluster { second, .. } if second.ends_with("other")));
         fs::remove_dir_all(home.path().join("c/other")).unwrap();
 
-        fs::remove_file(folders[2].join("validator_keys/keystore-insecure-1.txt")).unwrap();
+        let password = Path::new("node2").join("validator_keys").join("keystore-insecure-1.txt");
+        fs::remove_file(home.path().join("c").join(&password)).unwrap();
         let damaged = combine(&combination(home.path()), &mut |_, _| true).unwrap_err();
-        assert!(
-            damaged.to_string().contains("node2/validator_keys/keystore-insecure-1.txt is missing"),
-            "{damaged}"
-        );
+        assert!(damaged.to_string().contains(&format!("{} is missing", password.display())), "{damaged}");
 
         let empty = Combination { cluster: home.path().join("d/node1"), ..combination(home.path()) };
         assert!(matches!(combine(&empty, &mut |_, _| true), Err(CombineError::NoOperators(_))));

@@ -328,6 +328,7 @@ pub(crate) fn without_secret(url: &str) -> String {
 mod tests {
     use super::*;
 
+    #[cfg(unix)]
     const SECRET: &str = "http://user:hunter2@beacon.example:9000";
 
     fn request(beacon_nodes: &[&str]) -> ChangeSettingsRequest {

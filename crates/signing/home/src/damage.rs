@@ -75,7 +75,8 @@ mod tests {
                 // An incomplete binary file is not detected here. It fails to open.
                 if damaged != half || !name.ends_with("sealed") {
                     let found = found.unwrap();
-                    assert!(found.contains(name) && found.contains(remedy), "{found}");
+                    let path = name.replace('/', std::path::MAIN_SEPARATOR_STR);
+                    assert!(found.contains(&path) && found.contains(remedy), "{found}");
                 }
             }
             std::fs::write(home.path().join(name), content).unwrap();

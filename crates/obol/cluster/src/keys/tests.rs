@@ -283,7 +283,7 @@ fn folders_of_validator_clients_open_as_they_are() {
 
         let found = Found::in_folder(home.path(), KeyOrder::Any).unwrap();
         let passwords = Passwords::read(&found, Some(&Secret::from("typed")));
-        let second = home.path().join(layout.0.replace("{}", "1"));
+        let second = home.path().join(layout.0.replace("{}", "1").replace('/', std::path::MAIN_SEPARATOR_STR));
         assert_eq!(
             passwords.for_keystore(&second).next().unwrap().reveal(),
             "it's word 1",

@@ -247,6 +247,9 @@ mod tests {
         let mut past = found(place.path(), &installation, 1).unwrap();
         assert_eq!((*past.seed, &past.entries), ([7; 32], &entries()));
         past.journal.note(&Entry::Saved).unwrap();
+        // Windows may keep the name of a deleted file until its last handle is closed.
+        drop(past);
+
         let again = found(place.path(), &installation, 1).unwrap();
         assert_eq!(again.entries.len(), entries().len() + 1);
         again.journal.end().unwrap();

@@ -229,6 +229,7 @@ mod tests {
     const NONCE: pcp::Nonce = [7; 3];
 
     #[tokio::test]
+    #[cfg_attr(target_os = "macos", ignore = "macOS has only one IPv4 loopback address")]
     async fn client_that_forgot_its_mappings_renews_them() {
         let gateway = gateway(6, Manner::Pcp).await;
         for (name, nonce, is_renewed) in
@@ -240,6 +241,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[cfg_attr(target_os = "macos", ignore = "macOS has only one IPv4 loopback address")]
     async fn pcp_and_nat_pmp_ports_are_mapped_renewed_and_closed() {
         for (last, manner, port) in [(1, Manner::Pcp, 4_610), (2, Manner::NatPmp, 3_610)] {
             let gateway = gateway(last, manner).await;
@@ -257,6 +259,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[cfg_attr(target_os = "macos", ignore = "macOS has only one IPv4 loopback address")]
     async fn refusing_nested_and_missing_gateways_are_distinguished() {
         let strict = gateway(3, Manner::Refuses).await;
         let found = Pcp::at(strict.ip.into(), NONCE).unwrap().poll(&PORTS).await;

@@ -26,6 +26,7 @@ pub(crate) enum Manner {
     /// Its description does not end.
     NeverEnds,
     /// It names a service of another device instead of its own.
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "its test needs Linux"))]
     NamesAnother(std::net::SocketAddr),
     /// It refuses with a long text.
     RefusesAtLength,

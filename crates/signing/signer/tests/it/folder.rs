@@ -288,12 +288,16 @@ fn copies_are_reported_and_capital_letters_are_accepted() {
         "._keystore-insecure-0.json",
         "keystore-insecure-0 (1).json",
         "keystore-insecure-0-MAYA-PC.json",
+        // On NTFS, this names a hidden stream of the keystore instead of another file.
+        #[cfg(unix)]
         "keystore-insecure-0.json:Zone.Identifier",
         "keystore-insecure-0.json~",
         "keystore-insecure-0.sync-conflict-20261001-101500-ABCDEFG.txt",
     ];
     copies.iter().for_each(|copy| add(&folder, copy));
-    fs::rename(folder.join("keystore-insecure-1.json"), folder.join("KEYSTORE-INSECURE-1.JSON")).unwrap();
+    // In two steps, because a case-insensitive file system may ignore a rename that only changes the case.
+    fs::rename(folder.join("keystore-insecure-1.json"), folder.join("renamed")).unwrap();
+    fs::rename(folder.join("renamed"), folder.join("KEYSTORE-INSECURE-1.JSON")).unwrap();
     fs::rename(folder.join("keystore-insecure-2.json"), folder.join("keystore-insecure-2.json.txt")).unwrap();
     let loaded = load(&folder, &lock(), |_| {}).unwrap();
     assert_eq!(loaded.len() as u64, VALIDATORS);
