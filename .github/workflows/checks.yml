@@ -1,4 +1,4 @@
-# The checks of a pull request: the parts of .ci/run in parallel, tests on arm64, a compiler run on other systems, and the rules for dependencies.
+# The checks of a pull request: the parts of .ci/run in parallel, tests on arm64, Windows and macOS, and the rules for dependencies.
 name: checks
 on:
   pull_request:
@@ -45,13 +45,17 @@ jobs:
       cache: everyday
       runner: ubuntu-24.04-arm
       demo: true
+  # Paths, file permissions, locks and sockets differ from system to system.
   other-systems:
     strategy:
       fail-fast: false
       matrix:
         system: [windows-latest, macos-latest]
     runs-on: ${{ matrix.system }}
-    timeout-minutes: 90
+    timeout-minutes: 120
+    env:
+      # The seeded searches don't depend on the system, and the Linux jobs run all their seeds.
+      HEARTH_SEED_SPLIT: first
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -59,7 +63,14 @@ jobs:
       - uses: ./.github/actions/prepare
         with:
           cache: other-systems
-      - run: cargo check --locked --package hearth-cli --package hearth-app --all-targets
+      # Many tests of the excluded packages need Linux.
+      - name: Build and test the node and the app
+        run: cargo test --locked --no-fail-fast --workspace --exclude hearth-tests --exclude hearth-soak --exclude "xtask*"
+      # `cargo test` has built this binary for the command line's tests.
+      - name: Run a cluster of four nodes
+        if: ${{ !cancelled() }}
+        run: target/debug/hearth demo --slots 12
+        shell: bash
   # The part `lints` covers neither the benchmarks nor the links of the documentation.
   documentation:
     runs-on: ubuntu-latest
