@@ -1,8 +1,10 @@
 //! Builds for another system, also on a machine that cannot download its standard library.
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use anyhow::{Context, Result, ensure};
 use xtask::steps::{cargo, root};
 
 /// Target of a cross compiler.
@@ -40,6 +42,31 @@ impl Target {
     }
 }
 
+/// Runs `prepare.sh` of this folder, and returns the variables that `env.sh` sets.
+pub(crate) fn run_scripts(folder: &Path) -> Result<Vec<(OsString, OsString)>> {
+    let script = folder.join("prepare.sh");
+    if script.exists() {
+        let prepared = Command::new("bash").arg(&script).status().context("cannot start bash")?;
+        ensure!(prepared.success(), "{} failed", script.display());
+    }
+    let script = folder.join("env.sh");
+    let output = Command::new("bash").args(["-c", ". \"$1\" && env -0", "bash"]).arg(&script).output()?;
+    ensure!(output.status.success(), "cannot read {}", script.display());
+    let text = String::from_utf8_lossy(&output.stdout).into_owned();
+    let variables = text.split('\0').filter_map(|line| line.split_once('='));
+    let is_new = |(name, value): &(&str, &str)| std::env::var(name).ok().as_deref() != Some(*value);
+    // The shell has its own values of these.
+    let is_own = |name: &str| ["_", "SHLVL", "PWD", "OLDPWD"].contains(&name);
+    let changed = variables.filter(is_new).filter(|(name, _)| !is_own(name));
+    Ok(changed.map(|(name, value)| (name.into(), value.into())).collect())
+}
+
+/// Value of a variable in the result of [`run_scripts`], or else in this process.
+pub(crate) fn variable(environment: &[(OsString, OsString)], name: &str) -> Option<OsString> {
+    let known = environment.iter().find(|(variable, _)| variable == name);
+    known.map(|(_, value)| value.clone()).or_else(|| std::env::var_os(name))
+}
+
 /// Whether this toolchain has the standard library of the target.
 fn has_std(target: &str) -> bool {
     let output = Command::new("rustc").args(["--print", "target-libdir", "--target", target]).output();
@@ -54,4 +81,19 @@ fn has_std_source() -> bool {
         let sysroot = PathBuf::from(String::from_utf8_lossy(&output.stdout).trim());
         sysroot.join("lib/rustlib/src/rust/library/std/src/lib.rs").exists()
     })
+}
+
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn variables_come_from_the_script_of_the_tools() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        std::fs::write(folder.path().join("env.sh"), "export HEARTH_LINKER_OF_A_TEST='a b'\n").expect("a file");
+        let variables = run_scripts(folder.path()).expect("the script works");
+        let expected: (OsString, OsString) = ("HEARTH_LINKER_OF_A_TEST".into(), "a b".into());
+        assert_eq!(variables, [expected]);
+    }
 }

@@ -6,6 +6,7 @@ mod catalogue;
 mod check;
 mod compatibility;
 mod cross;
+mod cross_check;
 mod demo;
 mod devnet;
 mod homes;
@@ -128,6 +129,10 @@ enum Task {
         #[command(flatten)]
         tools: windows::Tools,
     },
+    /// Type-check the node, the app and their tests for Windows and macOS.
+    ///
+    /// Needs Rust's standard library and a C compiler for each system. See tests/README.md.
+    CrossCheck(cross_check::Arguments),
     /// Build hearth for Linux on arm64, and run its demo in QEMU.
     ///
     /// Needs Debian's cross compiler on x86-64. The demo also needs qemu-user, and Linux 6.7 or newer.
@@ -215,6 +220,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Catalogue(Passed { arguments }) => catalogue::run(&arguments),
         Task::Soak(Passed { arguments }) => soak(&arguments),
         Task::Windows { installer, only, tools } => windows::run(installer, only, &tools),
+        Task::CrossCheck(arguments) => cross_check::run(&arguments),
         Task::Arm64(arguments) => arm64::run(arguments),
         Task::System(arguments) => system::run(arguments),
         Task::Screens => window::screens(),

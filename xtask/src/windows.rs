@@ -7,17 +7,17 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
 
 use installer::Place;
 use scenario::{Running, Scenario, eventually};
 use xtask::steps::{Runner, cargo, in_ui, print_line, target_folder};
 
-use crate::cross::Target;
+use crate::cross::{Target, run_scripts, variable};
 
 /// Target of the cross compiler. Builds on Windows use the target of their own compiler.
-const TARGET: &str = "x86_64-pc-windows-gnu";
+pub(crate) const TARGET: &str = "x86_64-pc-windows-gnu";
 /// Variable with the linker. Without it, cargo uses [`LINKER`].
 const LINKER_VARIABLE: &str = "CARGO_TARGET_X86_64_PC_WINDOWS_GNU_LINKER";
 pub(crate) const LINKER: &str = "x86_64-w64-mingw32-gcc";
@@ -87,7 +87,7 @@ impl Toolchain {
         }
         let environment = tools.as_deref().map(run_scripts).transpose()?.unwrap_or_default();
         let toolchain = Self { environment, target };
-        let linker = toolchain.variable(LINKER_VARIABLE).unwrap_or_else(|| LINKER.into());
+        let linker = variable(&toolchain.environment, LINKER_VARIABLE).unwrap_or_else(|| LINKER.into());
         let mut missing = Vec::new();
         if !toolchain.answers(Command::new(&linker).arg("--version")) {
             missing.push(format!("the linker {} (Debian: gcc-mingw-w64-x86-64)", linker.display()));
@@ -102,11 +102,6 @@ impl Toolchain {
             missing.join("; ")
         );
         Ok(toolchain)
-    }
-
-    fn variable(&self, name: &str) -> Option<OsString> {
-        let known = self.environment.iter().find(|(variable, _)| variable == name);
-        known.map(|(_, value)| value.clone()).or_else(|| std::env::var_os(name))
     }
 
     fn answers(&self, command: &mut Command) -> bool {
@@ -131,7 +126,7 @@ impl Toolchain {
 
     /// Command that builds both programs for development, with the libraries of the tests.
     fn development_build(&self) -> Command {
-        self.cargo(&[&["build"][..], &PACKAGES, &BUILT].concat())
+        self.cargo(&[&["build", "--locked"][..], &PACKAGES, &BUILT].concat())
     }
 
     /// Folder of the built programs.
@@ -194,7 +189,7 @@ impl Toolchain {
     /// Folders in which Wine looks for libraries.
     fn library_path(&self) -> OsString {
         let mut folders = OsString::from(for_windows(&self.programs("debug")));
-        if let Some(others) = self.variable("WINEPATH") {
+        if let Some(others) = variable(&self.environment, "WINEPATH") {
             folders.push(";");
             folders.push(others);
         }
@@ -206,25 +201,6 @@ impl Toolchain {
 fn for_windows(path: &Path) -> String {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).display().to_string();
     if cfg!(windows) { path } else { format!("Z:{}", path.replace('/', "\\")) }
-}
-
-/// Runs `prepare.sh` of this folder, and returns the variables that `env.sh` sets.
-fn run_scripts(folder: &Path) -> Result<Vec<(OsString, OsString)>> {
-    let script = folder.join("prepare.sh");
-    if script.exists() {
-        let prepared = Command::new("bash").arg(&script).status().context("cannot start bash")?;
-        ensure!(prepared.success(), "{} failed", script.display());
-    }
-    let script = folder.join("env.sh");
-    let output = Command::new("bash").args(["-c", ". \"$1\" && env -0", "bash"]).arg(&script).output()?;
-    ensure!(output.status.success(), "cannot read {}", script.display());
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let variables = text.split('\0').filter_map(|line| line.split_once('='));
-    let is_new = |(name, value): &(&str, &str)| std::env::var(name).ok().as_deref() != Some(*value);
-    // The shell has its own values of these.
-    let is_own = |name: &str| ["_", "SHLVL", "PWD", "OLDPWD"].contains(&name);
-    let changed = variables.filter(is_new).filter(|(name, _)| !is_own(name));
-    Ok(changed.map(|(name, value)| (name.into(), value.into())).collect())
 }
 
 /// Fails if this machine cannot build or run the programs without the scripts of `--tools`.
@@ -259,7 +235,7 @@ fn run_parts(parts: &[Part], toolchain: &Toolchain, compiler: Option<&Path>, fol
 
     let program = toolchain.programs("debug").join("hearth.exe");
     let test = |options: &[&str]| {
-        let mut tests = toolchain.cargo(&[&["test"][..], &PACKAGES, options].concat());
+        let mut tests = toolchain.cargo(&[&["test", "--locked"][..], &PACKAGES, options].concat());
         tests.env("HEARTH_STATE_DIR", for_windows(&folder.join("state of tests")));
         tests.env("HEARTH_PROGRAM", for_windows(&program));
         tests
@@ -305,7 +281,15 @@ pub(crate) fn bundle(debug: bool, tools: &Tools) -> Result<()> {
         toolchain.development_build()
     } else {
         // With one command, both programs share their libraries.
-        toolchain.cargo(&["build", "--release", "--package", "hearth-cli", "--package", "hearth-app"])
+        toolchain.cargo(&[
+            "build",
+            "--locked",
+            "--release",
+            "--package",
+            "hearth-cli",
+            "--package",
+            "hearth-app",
+        ])
     };
     if cfg!(windows) {
         // Otherwise the programs need a library of Visual Studio.
@@ -341,15 +325,5 @@ mod tests {
     #[test]
     fn paths_are_those_of_wine() {
         assert_eq!(for_windows(Path::new("/tmp/a b/c.json")), r"Z:\tmp\a b\c.json");
-    }
-
-    #[cfg(target_os = "linux")]
-    #[test]
-    fn variables_come_from_the_script_of_the_tools() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        std::fs::write(folder.path().join("env.sh"), "export HEARTH_LINKER_OF_A_TEST='a b'\n").expect("a file");
-        let variables = run_scripts(folder.path()).expect("the script works");
-        let expected: (OsString, OsString) = ("HEARTH_LINKER_OF_A_TEST".into(), "a b".into());
-        assert_eq!(variables, [expected]);
     }
 }

@@ -11,7 +11,7 @@ use xtask::steps::succeeds;
 
 use super::outcome::Evidence;
 use super::programs::Finder;
-use crate::{arm64, compatibility, realchain, system, windows};
+use crate::{arm64, compatibility, cross_check, realchain, system, windows};
 
 /// Commits whose nodes run next to those of this one.
 const EARLIER: [&str; 4] = [compatibility::OLDEST, system::OLD, "e66b7b3d3", "6d13e7186"];
@@ -135,6 +135,7 @@ pub(super) fn all(finder: &Finder, links: &Path) -> Vec<Part> {
         debian.needs(finder, [old.as_str()]).needs_in("HEARTH_SYSTEM_TOOLS", finder, "debian/start.sh");
     parts.push(debian.only_if(&root).only_if(&has_tools(Need::APP)));
 
+    parts.extend(cross_checks(finder));
     parts.extend(in_wine(finder));
     parts.push(Part::new("arm64", "arm64").uses(&[arm64::QEMU, arm64::LINKER]).only_if(&arm64::check_tools()));
     parts.push(Part::new("soak-cluster", "soak --days 2"));
@@ -188,6 +189,18 @@ fn external(finder: &Finder) -> Vec<Part> {
         Part::external(name, &format!("interop::{tests}")).needs_in(variable, finder, program)
     }));
     parts
+}
+
+fn cross_checks(finder: &Finder) -> Vec<Part> {
+    let parts = named::<cross_check::System>().map(|(system, name)| {
+        let part = Part::new(&format!("cross-{name}"), &format!("cross-check --only {name}"));
+        let script = format!("{name}/env.sh");
+        match finder.find(&script) {
+            Some(_) => part.needs_in(system.tools_variable(), finder, &script),
+            None => part.only_if(&cross_check::check_tools(system)),
+        }
+    });
+    parts.collect()
 }
 
 fn in_wine(finder: &Finder) -> Vec<Part> {

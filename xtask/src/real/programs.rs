@@ -10,7 +10,7 @@ use xtask::prepare::find_program;
 use xtask::steps::output_of;
 
 /// Programs and folders that a variable can name.
-const VARIABLES: [(&str, &str); 7] = [
+const VARIABLES: [(&str, &str); 8] = [
     ("geth-amsterdam", "HEARTH_GETH_AMSTERDAM"),
     ("charon", "HEARTH_CHARON"),
     ("ssvnode", "HEARTH_SSV_NODE"),
@@ -18,6 +18,7 @@ const VARIABLES: [(&str, &str); 7] = [
     ("ssv-sdk", "HEARTH_SSV_KEYS"),
     ("debian", "HEARTH_SYSTEM_TOOLS"),
     ("windows", "HEARTH_WINDOWS_TOOLS"),
+    ("macos", "HEARTH_MACOS_TOOLS"),
 ];
 
 pub(super) struct Finder {
