@@ -65,6 +65,9 @@ impl Registry {
 
     fn cluster_name(&self, folder: &Path) -> String {
         // The data folder may move.
-        format!("{CLUSTER_PREFIX}{}", folder.strip_prefix(&self.folder).unwrap_or(folder).display())
+        let relative = folder.strip_prefix(&self.folder).unwrap_or(folder);
+        // Windows accepts both kinds of slashes, and each spelling must give the same name.
+        let normalized: PathBuf = relative.components().collect();
+        format!("{CLUSTER_PREFIX}{}", normalized.display())
     }
 }
