@@ -91,6 +91,10 @@ fn check_command(system: System, tools: Option<&Path>) -> Result<Command> {
 
     let mut command = target.cargo(&CHECK);
     command.envs(environment);
+    if system == System::Macos && !cfg!(target_os = "macos") {
+        // Makes mac-notification-sys skip its Objective-C file, which needs Apple's SDK.
+        command.env("DOCS_RS", "1");
+    }
     Ok(command)
 }
 

@@ -14,7 +14,6 @@ mod disk;
 mod home;
 mod home_variables;
 mod marks;
-#[cfg(target_os = "linux")]
 pub mod network;
 pub mod search;
 mod seed_split;
