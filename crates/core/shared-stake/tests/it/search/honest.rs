@@ -94,6 +94,16 @@ impl Search {
         {
             return Ok(false);
         }
+
+        // A node that lacks history can't tell an unfunded validator from one whose key a fork removed. It warns that
+        // no beacon node confirms the exit, and the member looks the validator up.
+        if review.kind == Kind::ForceExit
+            && self.world.chain.settled().staked() == 0
+            && !self.world.nodes[member].rules().accounts().unknown_executions.is_empty()
+        {
+            return Ok(false);
+        }
+
         let signable = self.world.nodes[member].sign(&review)?;
         self.judge_signature(signable.transaction());
         let (_, signatures) = self.signed.entry(review.hash).or_insert((review.proposal, [].into()));
