@@ -63,6 +63,12 @@ jobs:
       - uses: ./.github/actions/prepare
         with:
           cache: other-systems
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 22
+      - name: Build the screens
+        run: npm ci && npm run build
+        working-directory: ui
       # Many tests of the excluded packages need Linux.
       - name: Build and test the node and the app
         run: cargo test --locked --no-fail-fast --workspace --exclude hearth-tests --exclude hearth-soak --exclude "xtask*"
