@@ -145,8 +145,16 @@ impl Search {
         let is_refund = is_own_money && chain.settled().deposited_by_safe < 32 * ETH;
         let is_common =
             chain.settled().is_complete() && total + own_money <= chain.head().safe.balance.get() + DUST.get();
+        // If all members have overpaid, nodes book a small payout as a refund, and the last payout makes up for it.
+        let settles_everything = chain.head().is_withdrawn
+            && review.recipients.iter().all(|it| {
+                let member = it.position.as_usize();
+                let received = chain.head().money[member].received + it.wei.get();
+                received.abs_diff(chain.due(member, chain.head())) <= DUST.get()
+            });
         let must_check = is_warned || review.doubt == Some(Doubt::History);
 
-        review.assignment.keys().all(is_assigned_rightly) && (!must_check || is_refund || is_common)
+        review.assignment.keys().all(is_assigned_rightly)
+            && (!must_check || is_refund || is_common || settles_everything)
     }
 }
