@@ -180,7 +180,10 @@ fn import_keeps_the_sealing_key_outside_the_data_folder() {
     std::fs::create_dir_all(&data).expect("the folder is ours");
     let mut import = Command::new(hearth());
     import.args(["import", "charon"]).arg(charon.join("node0")).arg("--data-dir").arg(&data);
-    let imported = import.env_clear().env("HOME", home.path()).output().expect("hearth starts");
+    import.env_clear().env("HOME", home.path());
+    // Without this variable, the import would find the developer's keychain.
+    import.env("DBUS_SESSION_BUS_ADDRESS", format!("unix:path={}", home.path().join("no-bus").display()));
+    let imported = import.output().expect("hearth starts");
     assert!(imported.status.success(), "{}", output_text(&imported));
 
     let key = home.path().join(System::THIS.state_folder().usual).join("sealing-key");
