@@ -38,9 +38,10 @@ use crate::ssv_world;
 /// Page with a section for each task. Each section counts as a page, with a name such as `terminal#backup`.
 const TERMINAL: &str = "terminal";
 /// Pages that begin from nothing. Each has its own test.
-const FROM_NOTHING: [&str; 10] = [
+const FROM_NOTHING: [&str; 11] = [
     "charon",
     "configuration",
+    "eth-docker-and-dappnode",
     "servers",
     "ssv",
     "ssv-operator",
@@ -119,6 +120,27 @@ async fn servers_starts_a_node_without_a_cluster() {
     fs::write(user.data_folder().join("settings.toml"), user.filled_in(setting)).unwrap();
     let (_node, _window) = user.start_node(&run, &user.data_folder()).await;
     assert!(user.succeeds("hearth enr").contains(record), "later commands find the folder");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn eth_docker_and_dappnode_finds_a_beacon_node_and_saves_both_clients() {
+    let [search, save] = first_steps("eth-docker-and-dappnode");
+    let beacon = beacon_node(&[]).await;
+    let user = User::new().with(BEACON_NODE, beacon.url()).with(EXECUTION_CLIENT, beacon.execution_url());
+    let mut node = user.start(&format!("hearth run --data-dir ~/{DATA_FOLDER}"));
+    let mut window = open_window(&user.data_folder(), &mut node).await;
+    wait_for_view(&mut window, "a running node", |view| view.node.state == NodeState::Running).await;
+
+    // Without a URL, the search could reach the developer's own clients.
+    let found = user.succeeds(&format!("{search} {BEACON_NODE}"));
+    assert!(found.contains(&beacon.url()), "{found}");
+
+    user.succeeds(&save.replacen("URL", BEACON_NODE, 1).replacen("URL", EXECUTION_CLIENT, 1));
+    let settings = fs::read_to_string(user.data_folder().join("settings.toml")).unwrap();
+    assert!(settings.contains("execution-client"), "{settings}");
+
+    let is_ready = |view: &NodeView| view.beacons.iter().any(|beacon| beacon.state == BeaconState::Ready);
+    wait_for_view(&mut window, "the saved beacon node", is_ready).await;
 }
 
 #[test]
