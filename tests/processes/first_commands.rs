@@ -128,7 +128,7 @@ async fn eth_docker_and_dappnode_finds_a_beacon_node_and_saves_both_clients() {
     let beacon = beacon_node(&[]).await;
     let user = User::new().with(BEACON_NODE, beacon.url()).with(EXECUTION_CLIENT, beacon.execution_url());
     fs::create_dir_all(user.data_folder()).unwrap();
-    let mut node = user.start(&format!("hearth run --data-dir ~/{DATA_FOLDER}"));
+    let mut node = user.start(&format!("hearth run --wait-for-cluster --data-dir ~/{DATA_FOLDER}"));
     let mut window = open_window(&user.data_folder(), &mut node).await;
     wait_for_view(&mut window, "a running node", |view| view.node.state == NodeState::Running).await;
 
