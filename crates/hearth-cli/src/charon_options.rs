@@ -329,9 +329,9 @@ mod tests {
             ("run --simnet-beacon-mock", "hearth demo"),
             ("run --lock-file a/cluster-lock.json --private-key-file b/charon-enr-private-key", "same folder"),
             ("run --lock-file other.json", "--data-dir"),
-            ("exit sign --all", "hearth exit VALIDATOR"),
+            ("exit sign --all", "hearth validator exit VALIDATOR"),
             ("version", "hearth --version"),
-            ("alpha test all", "hearth checks"),
+            ("alpha test all", "hearth doctor"),
             ("alpha edit recreate-private-keys --keymanager-address http://v:7500", "validator_keys"),
             ("edit add-validators --unverified", "check"),
         ] {

@@ -178,8 +178,8 @@ pub(crate) fn only_cluster(data_folder: PathBuf, command: impl Fn(&Path) -> Stri
 pub(crate) fn no_cluster(folder: &Path) -> String {
     format!(
         "{} has no cluster. If your node has another folder, add --data-dir with it. Otherwise create a cluster with the other \
-         operators: start `hearth run --wait-for-cluster`, then use `hearth invite` or `hearth join`. Or import one \
-         (hearth import charon)",
+         operators: start `hearth run --wait-for-cluster`, then use `hearth cluster create` or `hearth cluster join`. Or import one \
+         (hearth charon import)",
         folder.display()
     )
 }
@@ -268,8 +268,8 @@ mod tests {
     #[test]
     fn command_for_a_cluster_keeps_all_other_options() {
         for (given, expected) in [
-            (&["enr"][..], "hearth enr --data-dir home/clusters/a"),
-            (&["enr", "--data-dir", "home", "--verbose"], "hearth enr --verbose --data-dir home/clusters/a"),
+            (&["enr"][..], "hearth cluster enr --data-dir home/clusters/a"),
+            (&["enr", "--data-dir", "home", "--verbose"], "hearth cluster enr --verbose --data-dir home/clusters/a"),
             (
                 &["backup", "create", "--data-dir=home", "my backup"],
                 "hearth backup create \"my backup\" --data-dir home/clusters/a",

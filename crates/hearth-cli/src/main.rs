@@ -74,21 +74,21 @@ enum Command {
     Status(node_commands::StatusArguments),
     /// Show or change your name, the beacon nodes and other settings of the running node.
     ///
-    /// For example: hearth settings --nickname Maya --beacon-node http://127.0.0.1:5052
+    /// For example: hearth config set nickname Maya --beacon-node http://127.0.0.1:5052
     Settings(node_commands::SettingsArguments),
     /// Leave a step of the setup for later, so that hearth status shows the next one.
     Skip(node_commands::SkipArguments),
     /// Choose who runs your validator, and see the cost and the trust that this needs.
     ///
-    /// For example: hearth plan me friend professional professional
+    /// For example: hearth cluster plan me friend professional professional
     ///
     /// With only the seats, the command needs no node and changes nothing. Friends and operators with Charon form a
-    /// cluster, which hearth invite begins. With a professional, all seats form a committee in SSV Network. To begin
-    /// that, add --network and --withdrawal-address, and then follow hearth committee.
+    /// cluster, which hearth cluster create begins. With a professional, all seats form a committee in SSV Network. To begin
+    /// that, add --network and --withdrawal-address, and then follow hearth cluster committee.
     Plan(node_commands::PlanArguments),
     /// Show the checklist of a validator with professionals, and the next command.
     ///
-    /// The owner begins with hearth plan, and a friend with hearth join. The node keeps the progress and reads the chain,
+    /// The owner begins with hearth cluster plan, and a friend with hearth cluster join. The node keeps the progress and reads the chain,
     /// so you can stop at any step and return days later.
     Committee(node_commands::CommitteeArguments),
     /// Plan a cluster, and print an invitation for each other operator.
@@ -101,7 +101,7 @@ enum Command {
     /// The command shows the plan first. It then follows the operators until all have compared the words and made
     /// the keys. Start the node first: hearth run --wait-for-cluster
     ///
-    /// If the plan has professionals of SSV Network, hearth committee continues after you have joined.
+    /// If the plan has professionals of SSV Network, hearth cluster committee continues after you have joined.
     Join(node_commands::JoinArguments),
     /// List the validators with their balance, earnings and success rate.
     ///
@@ -128,7 +128,7 @@ enum Command {
     Performance(node_commands::PerformanceArguments),
     /// Watch validators that are not in a cluster yet, and compare their votes with those of the network.
     ///
-    /// Start this a month before you move a validator to a cluster. `hearth performance` then shows what has
+    /// Start this a month before you move a validator to a cluster. `hearth validator performance` then shows what has
     /// changed. The node needs neither keys nor a cluster: hearth run --wait-for-cluster --beacon-node URL
     Watch(node_commands::WatchArguments),
     /// List current and recent alerts, show what to do about one, or snooze it.
@@ -157,7 +157,7 @@ enum Command {
     Reach(node_commands::ReachArguments),
     /// Find beacon nodes on this computer, or test the given addresses.
     ///
-    /// This changes no settings. To use a beacon node: hearth settings --beacon-node URL
+    /// This changes no settings. To use a beacon node: hearth config set beacon-nodes URL
     Beacons(node_commands::BeaconsArguments),
     /// Let Hearth choose, install and update an execution client and a beacon node, or show their state.
     ///
@@ -180,11 +180,11 @@ enum Command {
     /// Show your money in a stake that friends share through a Safe, and take its next step.
     ///
     /// A threshold of the members' wallets can take all the money, including yours. Share a stake only with
-    /// people to whom you would lend it. Its plan is a part of the invitation: hearth invite --member
+    /// people to whom you would lend it. Its plan is a part of the invitation: hearth cluster create --member
     ///
     /// After the key ceremony, each member signs a trial, one creates the Safe, and each pays. From then on, one member
     /// proposes, enough others sign, and one executes: two deposits, and payouts whenever you like. To end it, run
-    /// hearth exit, and pay out again.
+    /// hearth validator exit, and pay out again.
     ///
     /// Add --browser to use the wallet of your browser. Hearth never has the key of a wallet.
     Safe(node_commands::SafeArguments),

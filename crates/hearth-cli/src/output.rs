@@ -119,6 +119,14 @@ pub(crate) fn paths(paths: &[std::path::PathBuf]) -> String {
     }
 }
 
+/// Prints an answer as JSON.
+pub(crate) fn print_json(answer: &impl serde::Serialize) {
+    // The answer came as JSON, so it can be written as JSON.
+    if let Ok(text) = serde_json::to_string_pretty(answer) {
+        line(text);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -11,7 +11,7 @@ use hearth_types::typed::items;
 /// Options for relays.
 #[derive(Args)]
 pub(crate) struct RelayArguments {
-    /// Relay that connects this node with the others: its address, as hearth relay prints it, or its https
+    /// Relay that connects this node with the others: its address, as hearth cluster relay prints it, or its https
     /// page.
     ///
     /// Clusters with relays in their own settings.toml do not use it.

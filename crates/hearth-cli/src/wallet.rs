@@ -11,7 +11,8 @@ use hearth_wallet::{Call, FileForm, PageRequest, WalletPage, write_new};
 use serde_json::json;
 
 use crate::given::path;
-use crate::output::{self, plain};
+use crate::output;
+use crate::output::plain;
 use crate::signals::stop_requested;
 
 /// Options that choose the way to the wallet. Without one, the values are printed.

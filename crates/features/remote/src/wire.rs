@@ -55,7 +55,7 @@ pub enum Task {
     Start,
     /// Returns the output of `hearth logs`.
     Log,
-    /// Returns the output of `hearth diagnostics`.
+    /// Returns the output of `hearth doctor report`.
     Report,
     /// Returns the minutes by which the local time is ahead of UTC.
     Zone,

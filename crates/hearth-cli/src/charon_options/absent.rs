@@ -188,12 +188,12 @@ pub(super) const FLAGS: [&str; 14] = [
 pub(super) fn instead(command: &str, word: &str) -> Option<&'static str> {
     Some(match (command, word) {
         ("", "version") => "hearth --version",
-        ("", "feerecipient") => "hearth fee-recipient ADDRESS",
-        ("", "alpha") => "hearth checks, or to change a cluster: hearth edit",
-        ("exit", "active-validator-list") => "hearth exit",
-        ("exit", "sign") => "hearth exit VALIDATOR",
+        ("", "feerecipient") => "hearth validator fee-recipient ADDRESS",
+        ("", "alpha") => "hearth doctor, or to change a cluster: hearth charon edit",
+        ("exit", "active-validator-list") => "hearth validator exit",
+        ("exit", "sign") => "hearth validator exit VALIDATOR",
         ("exit", "fetch" | "broadcast" | "delete") => {
-            "hearth exit, because the nodes exchange and publish exits"
+            "hearth validator exit, because the nodes exchange and publish exits"
         }
         _ => return None,
     })
@@ -205,7 +205,7 @@ mod tests {
 
     use clap::CommandFactory as _;
 
-    use super::super::Translation;
+    use crate::charon_options::Translation;
     use crate::Cli;
 
     const LOG: &str = "log-color log-format log-level log-output-path";

@@ -223,7 +223,7 @@ impl ExitSigner {
         for path in files {
             let json = read_json(path, MAX_BYTES).map_err(|error| unusable(path, error))?;
             let file: ExitFile = serde_json::from_slice(&json).map_err(|error| {
-                unusable(path, format!("it is not a file of `hearth exit-by-file sign` ({error})"))
+                unusable(path, format!("it is not a file of `hearth validator exit-by-file sign` ({error})"))
             })?;
             file.partial_exits.into_iter().for_each(|one| partials.entry(one.validator).or_default().push(one));
         }

@@ -36,7 +36,7 @@ pub(crate) async fn make(options: &Options, progress: &impl Fn(&str)) -> Result<
     }
 }
 
-/// Works as for real operators: each creates a node key, all use one definition, and `hearth dkg` does the
+/// Works as for real operators: each creates a node key, all use one definition, and `hearth charon dkg` does the
 /// rest.
 async fn run_key_ceremony(
     options: &Options,

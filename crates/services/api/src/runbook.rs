@@ -54,10 +54,10 @@ impl StepPlace {
     pub const fn command(self) -> &'static str {
         match self {
             Self::Cluster => "hearth status",
-            Self::Misses => "hearth duties --misses",
-            Self::Beacons => "hearth beacons",
+            Self::Misses => "hearth validator duties --misses",
+            Self::Beacons => "hearth doctor beacons",
             Self::Log => "hearth logs --level warn --explain",
-            Self::Exit => "hearth exit",
+            Self::Exit => "hearth validator exit",
         }
     }
 }

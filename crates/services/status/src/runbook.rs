@@ -119,14 +119,11 @@ impl Situation<'_> {
         };
         let seats = self.cluster.into_iter().flat_map(|cluster| &cluster.seats).filter(absent);
         let note = self.note(&names, &seats.map(|seat| seat.number).collect::<Vec<_>>());
-        let is_shared = self.cluster.is_some_and(|cluster| cluster.shared.is_some());
-        let force_exit =
-            if is_shared { "hearth safe force-exit --help" } else { "hearth stake force-exit --help" };
         vec![
             self.internet(),
             step(text!("runbook.write", names), None, copy(note)),
             step(text!("runbook.call"), None, None),
-            step(text!("runbook.forceExit"), None, run(force_exit)),
+            step(text!("runbook.forceExit"), None, run("hearth validator force-exit --help")),
             step(text!("runbook.enoughOnline", needed), None, open(StepPlace::Cluster)),
         ]
     }

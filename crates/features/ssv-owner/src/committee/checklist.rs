@@ -81,7 +81,7 @@ pub(super) fn checklist(plan: &Plan, facts: &Facts) -> Committee {
             current.step = setup_step(current.step.kind, Later, String::new());
         }
     }
-    current.step.command = (current.step.state == Open).then(|| "hearth committee".to_owned());
+    current.step.command = (current.step.state == Open).then(|| "hearth cluster committee".to_owned());
 
     let step = |kind| match kind {
         Kind::Clients => SetupStep { can_skip: false, ..clients.clone() },

@@ -411,7 +411,7 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
                 it.validators[2].balance = Gwei::new(ETH);
                 it.validators[2].activation_epoch = Epoch::FAR_FUTURE;
             },
-            "hearth stake deposit",
+            "hearth validator deposit send",
         ),
     ];
     for (number, gwei, change, reason) in cases {

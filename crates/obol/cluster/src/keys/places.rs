@@ -125,7 +125,7 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
 /// Folders that are searched for a history: that of the keystores, and those above it. On Windows, Prysm's wallet is
 /// four below the home folder.
 const MAX_LEVELS: usize = 5;
-/// Default name of the history that `hearth combine` writes. That in an operator's folder differs, and names key shares.
+/// Default name of the history that `hearth keys combine` writes. That in an operator's folder differs, and names key shares.
 pub(crate) const COMBINED_HISTORY: &str = "combined-slashing-protection.json";
 
 /// Finds the signing history that is closest to a folder with keystores.
@@ -151,7 +151,7 @@ fn exports_among(keystores: &Path) -> Option<FoundHistory> {
 
 fn combined_history_in(folder: &Path) -> Option<FoundHistory> {
     let path = folder.join(COMBINED_HISTORY);
-    let program = "hearth combine".to_owned();
+    let program = "hearth keys combine".to_owned();
     path.exists().then(|| FoundHistory { program, path: path.display().to_string(), export: None })
 }
 

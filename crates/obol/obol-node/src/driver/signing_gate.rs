@@ -137,7 +137,7 @@ impl Driver {
                 );
             }
             SigningReadiness::Halted { slashed } => {
-                let remedy = "find the cause, then run: hearth resume";
+                let remedy = "find the cause, then run: hearth validator resume";
                 tracing::error!(slashed, remedy, "not signing, validators were slashed");
             }
             SigningReadiness::SourceUnconfirmed => {
@@ -270,7 +270,7 @@ impl Driver {
             for validator in &stopped.validators {
                 tracing::error!(
                     validator = %validator.abbreviated(),
-                    remedy = "stop the other program, then run: hearth resume",
+                    remedy = "stop the other program, then run: hearth validator resume",
                     "another program signs for validator, signing stopped"
                 );
             }

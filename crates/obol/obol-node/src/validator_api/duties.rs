@@ -371,7 +371,7 @@ async fn contributions(
 
 async fn exits() -> Response {
     let message = "the validator API does not accept exits. Start this node with its key shares and without validator-api, then use \
-    `hearth exit`";
+    `hearth validator exit`";
     refuse(StatusCode::NOT_IMPLEMENTED, message)
 }
 

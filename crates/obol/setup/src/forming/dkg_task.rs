@@ -33,7 +33,7 @@ const COMING: Duration = Duration::from_secs(90);
 const ORGANIZER_COMING: Duration = Duration::from_secs(25);
 /// Time limit of a step.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Time limit of a step with operators who run Charon, as in `hearth dkg`.
+/// Time limit of a step with operators who run Charon, as in `hearth charon dkg`.
 const TIMEOUT_WITH_CHARON: Duration = Duration::from_secs(120);
 
 /// First step at which all operators have signed the lock.

@@ -334,7 +334,7 @@ mod tests {
         let (own, _home) = own_cluster(4, None);
         std::fs::write(own.folder.join(OVERRIDES_FILE), " ".repeat(MAX_BYTES)).unwrap();
         let refused = own.terms(&PlanChangeRequest::default()).unwrap_err();
-        assert!(refused.to_string().contains("hearth edit"), "{refused:?}");
+        assert!(refused.to_string().contains("hearth charon edit"), "{refused:?}");
         // A change in progress must find its cluster again after a restart.
         assert!(OwnCluster::open(own.folder.clone(), &own.folder, &own.settings).is_ok());
     }

@@ -37,10 +37,10 @@ pub(super) fn cluster_steps(
     match (forming, cluster) {
         (Some(forming), _) => {
             let command = match forming.stage {
-                FormingStage::Defining => "hearth join --definition FILE",
-                FormingStage::Refused => "hearth join --leave",
-                _ if forming.me == ORGANIZER => "hearth invite",
-                _ => "hearth join",
+                FormingStage::Defining => "hearth cluster join --definition FILE",
+                FormingStage::Refused => "hearth cluster cancel",
+                _ if forming.me == ORGANIZER => "hearth cluster create",
+                _ => "hearth cluster join",
             };
             let has_stake = forming.change.is_some() || !forming.plan.split.is_empty();
             let mut steps = around(&with_command(in_lobby(forming), command));

@@ -67,12 +67,12 @@ pub(super) fn current(steps: &[SetupStep]) -> Option<&SetupStep> {
 /// Step that waits for no operator.
 pub fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
     let (title, command) = match kind {
-        Kind::Name => (text!("step.name"), Some("hearth settings --nickname NAME")),
+        Kind::Name => (text!("step.name"), Some("hearth config set nickname NAME")),
         Kind::Clients => (text!("step.clients"), Some("hearth clients install")),
         Kind::Boot => (text!("check.reboot.title"), None),
-        Kind::Phone => (text!("step.phone"), Some("hearth channels add ntfy")),
+        Kind::Phone => (text!("step.phone"), Some("hearth alerts channels add ntfy")),
         Kind::Plan => {
-            (text!("step.plan"), Some("hearth invite NAME --network NETWORK --withdrawal-address ADDRESS"))
+            (text!("step.plan"), Some("hearth cluster create NAME --network NETWORK --withdrawal-address ADDRESS"))
         }
         Kind::OperatorKey => (text!("step.operatorKey"), None),
         Kind::Invite => (text!("step.invite"), None),
@@ -82,7 +82,7 @@ pub fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
         Kind::Keys => (text!("step.keys"), None),
         Kind::Backup => (text!("step.backup"), Some("hearth backup create FILE")),
         Kind::Registration => (text!("step.registration"), None),
-        Kind::Deposit => (text!("step.deposit"), Some("hearth deposit")),
+        Kind::Deposit => (text!("step.deposit"), Some("hearth validator deposit")),
         Kind::FirstDuty => (text!("step.firstDuty"), None),
     };
     let command = match state {
@@ -120,7 +120,7 @@ fn name(view: &NodeView, inputs: &GuideInputs) -> SetupStep {
 /// Step for a beacon node that follows the chain.
 pub fn clients(view: &NodeView) -> SetupStep {
     let has = |state| view.beacons.iter().any(|beacon| beacon.state == state);
-    let unusable = || with_command(step(Kind::Clients, Open, text!("step.clients.unusable")), "hearth checks");
+    let unusable = || with_command(step(Kind::Clients, Open, text!("step.clients.unusable")), "hearth doctor");
     match &view.node.clients {
         _ if has(BeaconState::Ready) => step(Kind::Clients, Done, String::new()),
         _ if has(BeaconState::OtherNetwork) => unusable(),
@@ -160,7 +160,7 @@ fn phone(view: &NodeView) -> SetupStep {
     if view.channels.is_empty() {
         step(Kind::Phone, Open, text!("step.phone.open"))
     } else if deliveries.all(|last| last.is_some_and(|last| last.error.is_some())) {
-        with_command(step(Kind::Phone, Open, text!("step.phone.fails")), "hearth channels")
+        with_command(step(Kind::Phone, Open, text!("step.phone.fails")), "hearth alerts channels")
     } else {
         step(Kind::Phone, Done, String::new())
     }

@@ -42,7 +42,7 @@ fn find_programs(system: System, names: &str) -> String {
 
 /// Tests a beacon node.
 pub(super) fn test_beacon_node(system: System, url: &str) -> String {
-    format!("hearth beacons {}", quoted(system, url))
+    format!("hearth doctor beacons {}", quoted(system, url))
 }
 
 /// Turns on the time service.
@@ -88,10 +88,10 @@ pub(super) const fn find_large_folders(system: System) -> &'static str {
 /// Resumes signing. `cluster`: one of several.
 pub(super) fn resume(system: System, cluster: Option<ClusterId>) -> String {
     match cluster {
-        None => "hearth resume".into(),
+        None => "hearth validator resume".into(),
         Some(cluster) => {
             let hash: String = cluster.to_string().chars().take(HASH_DIGITS).collect();
-            format!("hearth resume --cluster {}", quoted(system, &hash))
+            format!("hearth validator resume --cluster {}", quoted(system, &hash))
         }
     }
 }
@@ -115,8 +115,8 @@ mod tests {
 
     #[test]
     fn one_of_several_clusters_is_named_by_its_hash() {
-        assert_eq!(resume(System::Linux, None), "hearth resume");
+        assert_eq!(resume(System::Linux, None), "hearth validator resume");
         let cluster = ClusterId::new([0xab; 32]);
-        assert_eq!(resume(System::Linux, Some(cluster)), "hearth resume --cluster '0xababababab'");
+        assert_eq!(resume(System::Linux, Some(cluster)), "hearth validator resume --cluster '0xababababab'");
     }
 }

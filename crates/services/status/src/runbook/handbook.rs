@@ -48,7 +48,7 @@ fn steps(kind: &AlertKind, now: &Situation<'_>) -> String {
             Some(StepAction::Run { command }) => format!("\n\n   ```\n   {command}\n   ```\n"),
             Some(StepAction::Copy { text }) => format!("\n\n   > {text}\n"),
             Some(StepAction::Open { place }) => format!(" `{}`", place.command()),
-            Some(StepAction::Measure) => " `hearth checks`".to_owned(),
+            Some(StepAction::Measure) => " `hearth doctor`".to_owned(),
             None => String::new(),
         };
         format!("{number}. {say}{seen}{help}\n")

@@ -32,7 +32,7 @@ fn committee_does_not_sign_next_to_an_old_client_that_has_bridged_its_outage() {
     let operator = &world.programs[0].operator.as_ref().unwrap().real;
     assert_eq!(operator.readiness(world.seats.id(), world.epoch()), SigningReadiness::Ready);
 
-    // The owner stops the old client, and nobody runs `hearth resume`.
+    // The owner stops the old client, and nobody runs `hearth validator resume`.
     assert_eq!(missed(&mut world, BRIDGED, 13..16), [13, 14]);
     assert_eq!(missed(&mut world, OTHER, 11..16), [0; 0]);
     assert_eq!(world.chain.slashable_pairs(), []);

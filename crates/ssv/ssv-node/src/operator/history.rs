@@ -101,7 +101,7 @@ impl Operator {
         for validator in &stopped.validators {
             tracing::error!(
                 validator = %validator.abbreviated(),
-                remedy = "ask its owner to stop the other program, then run: hearth resume",
+                remedy = "ask its owner to stop the other program, then run: hearth validator resume",
                 "another program signs for validator, signing stopped"
             );
             self.standing.mark_changed();

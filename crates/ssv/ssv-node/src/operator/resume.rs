@@ -1,4 +1,4 @@
-//! `hearth resume` in committees. It treats the validators of one owner as a cluster treats all of its own.
+//! `hearth validator resume` in committees. It treats the validators of one owner as a cluster treats all of its own.
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,130 @@
+//! `hearth alerts`.
+
+pub(crate) mod channels;
+mod fix;
+pub(crate) mod metrics;
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use hearth_api::alerts::{Alert, SnoozeRequest};
+use hearth_api::commands::{AlertsReply, AlertsRequest, StatusRequest};
+use hearth_api::view::NodeView;
+
+use crate::commands::cluster::away::end_ms;
+use self::fix::fix;
+use crate::commands::status::alert_lines;
+use crate::words::now_ms;
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth alerts`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    /// Explain each alert, and show the code of its kind.
+    #[arg(long)]
+    why: bool,
+    /// Number of past alerts to show, newest first.
+    #[arg(long, default_value_t = 5, value_name = "NUMBER")]
+    past: u32,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+/// Subcommands of `hearth alerts`. Without one, the command lists the alerts.
+#[derive(Subcommand)]
+enum Command {
+    /// Show what to do about an alert, step by step.
+    ///
+    /// In a terminal, the command continues until the alert ends, and ticks the steps that the node sees.
+    Fix {
+        /// Code of the alert, such as not_signing. Default: the most severe alert.
+        code: Option<String>,
+    },
+    /// Send no messages about an alert for a while, at most for a week or until the node restarts.
+    Snooze {
+        /// Code of the alert, such as disk_low.
+        code: String,
+        /// Length, such as 30m, 2h or 3d. `until 9:00` sets its end, and `end` ends it now.
+        #[arg(value_name = "TIME", num_args = 1..=2, default_value = "1h")]
+        time: Vec<String>,
+    },
+    /// Print the steps against every kind of alert as Markdown, for your incident response plan.
+    Handbook,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    match &arguments.command {
+        Some(Command::Fix { code }) => return asking(fix(&arguments.node, code.as_deref())),
+        Some(Command::Snooze { code, time }) => return asking(snooze(&arguments.node, code, time)),
+        Some(Command::Handbook) => {
+            let page = hearth_monitor::monitoring::handbook();
+            if arguments.node.json {
+                print_json(&page);
+            } else {
+                output::line(page.trim_end());
+            }
+            return Ok(ExitCode::SUCCESS);
+        }
+        None => {}
+    }
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let reply = node.alerts(AlertsRequest { past: arguments.past }).await?;
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            let view = node.status(StatusRequest {}).await?;
+            output::line(text(&reply, &view, arguments.why, now_ms()));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+async fn snooze(arguments: &NodeArguments, code: &str, time: &[String]) -> anyhow::Result<ExitCode> {
+    let until_ms = end_ms(time)?;
+    let mut node = arguments.connect().await?;
+    let view = node.status(StatusRequest {}).await?;
+    let is_meant = |alert: &&Alert| alert.kind.code() == code;
+    let mut reply = None;
+    for Alert { kind, cluster, .. } in view.alerts.iter().filter(is_meant) {
+        reply = Some(node.snooze(SnoozeRequest { kind: kind.clone(), cluster: *cluster, until_ms }).await?);
+    }
+    let Some(reply) = reply else {
+        anyhow::bail!(
+            "there is no alert {code} at the moment. To see the codes: {}",
+            arguments.command("hearth alerts --why")
+        );
+    };
+
+    if arguments.json {
+        print_json(&reply);
+    } else {
+        reply
+            .current
+            .iter()
+            .filter(is_meant)
+            .for_each(|alert| output::line(alert_lines(&view, alert, now_ms())));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn text(reply: &AlertsReply, view: &NodeView, why: bool, now_ms: u64) -> String {
+    let lines_of = |alert: &Alert| {
+        let why = if why { format!("\n      {} ({})", alert.why, alert.kind.code()) } else { String::new() };
+        alert_lines(view, alert, now_ms) + &why
+    };
+    let mut lines = Vec::new();
+    if reply.current.is_empty() {
+        lines.push("No alerts.".to_owned());
+    }
+    lines.extend(reply.current.iter().map(lines_of));
+    if !reply.past.is_empty() {
+        lines.push("\nPast alerts".into());
+        lines.extend(reply.past.iter().map(lines_of));
+    }
+    lines.join("\n")
+}

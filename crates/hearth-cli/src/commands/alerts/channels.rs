@@ -1,0 +1,369 @@
+//! `hearth alerts channels`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand, ValueEnum};
+use hearth_api::alerts::Severity;
+use hearth_api::channels::{
+    ChannelTarget, ChannelView, ChannelsReply, ChannelsRequest, HeartbeatView, MailSecurity, MuteKindRequest,
+    NotificationSettings, QuietHours, RemoveChannelRequest, SetChannelRequest, SetDigestRequest,
+    SetHeartbeatRequest, SetQuietHoursRequest, TestChannelRequest,
+};
+use hearth_api::client::Client;
+use hearth_api::contact::AllowContactRequest;
+use hearth_api::error::UiError;
+
+use crate::words;
+use crate::words::{moment, now_ms};
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::given::{FreeText, path};
+use crate::output;
+use crate::secret::secret;
+
+/// Options of `hearth alerts channels`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+/// Subcommands of `hearth alerts channels`. Without one, the command lists the channels.
+#[derive(Subcommand)]
+enum Command {
+    /// Add a channel, and send a test through it.
+    Add(AddArguments),
+    /// Send a test through a channel.
+    Test {
+        /// Number of the channel.
+        id: u32,
+    },
+    /// Set the severity from which a channel gets alerts.
+    Set {
+        /// Number of the channel.
+        id: u32,
+        /// Send only alerts of this severity or higher.
+        #[arg(long)]
+        least: Least,
+    },
+    /// Set quiet hours, in which only critical alerts are shown and sent.
+    Quiet {
+        /// Time range such as 22:00-07:00, or off.
+        hours: String,
+    },
+    /// Turn the daily digest on or off. It comes at nine in the morning if something happened, and on Mondays
+    /// with the earnings of the week.
+    Digest {
+        /// Whether to send the digest.
+        state: OnOff,
+    },
+    /// Turn the calls to a monitoring service on or off.
+    ///
+    /// The node calls the service every 5 minutes while it signs. If the calls stop, the service raises an
+    /// alarm, even if the whole computer has failed.
+    ///
+    /// Services such as healthchecks.io and Uptime Kuma give you the address for the calls. Set the period to 5
+    /// minutes and the grace time to 15 minutes.
+    ///
+    /// The node makes no call while it starts, stops or keeps ending. It also makes none while a cluster does
+    /// not run, does not sign or misses duties.
+    Heartbeat {
+        /// Whether to call the service. The command asks for the address.
+        state: OnOff,
+        /// Read the address from the first line of a file instead of the terminal.
+        #[arg(long, value_name = "FILE", value_parser = path())]
+        secret_file: Option<PathBuf>,
+    },
+    /// Mute one kind of alert, also on the desktop. Critical alerts still arrive.
+    Mute {
+        /// Code of the kind, such as relay_only. `hearth alerts --why` shows it.
+        kind: String,
+    },
+    /// Unmute one kind of alert.
+    Unmute {
+        /// Code of the kind, such as relay_only.
+        kind: String,
+    },
+    /// Let this node send messages to an operator whose node is offline. `hearth status` shows the requests.
+    Allow {
+        /// Server or email address that the operator has chosen.
+        contact: String,
+    },
+    /// Send no messages through a server or to an email address.
+    Refuse {
+        /// Server or email address that the operator has chosen.
+        contact: String,
+    },
+    /// Remove a channel and its secrets.
+    Remove {
+        /// Number of the channel.
+        id: u32,
+    },
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum OnOff {
+    On,
+    Off,
+}
+
+#[derive(Args)]
+struct AddArguments {
+    #[command(subcommand)]
+    target: Target,
+    /// Send only alerts of this severity or higher.
+    #[arg(long, default_value = "warning", global = true)]
+    least: Least,
+    /// Read the secret (address, topic, token or password) from the first line of a file instead of the
+    /// terminal.
+    #[arg(long, value_name = "FILE", global = true, value_parser = path())]
+    secret_file: Option<PathBuf>,
+}
+
+#[derive(Subcommand)]
+enum Target {
+    /// Webhook that receives JSON by POST, also for Slack and Discord. Its address is the secret.
+    Webhook,
+    /// Topic of ntfy, for a phone. The topic is the secret, so choose one that is hard to guess.
+    Ntfy {
+        /// Address of the ntfy server.
+        #[arg(long, default_value = "https://ntfy.sh", value_name = "URL")]
+        server: String,
+        /// Read an access token from the first line of a file, if the server needs one.
+        #[arg(long, value_name = "FILE", value_parser = path())]
+        token_file: Option<PathBuf>,
+    },
+    /// Telegram chat. The token of your bot, from @BotFather, is the secret.
+    Telegram {
+        /// Number of the chat, or @name of a public chat.
+        #[arg(long, allow_hyphen_values = true, value_parser = FreeText)]
+        chat: String,
+        /// Address of the bot API.
+        #[arg(long, default_value = "https://api.telegram.org", value_name = "URL")]
+        server: String,
+    },
+    /// Email. The password of the account is the secret, if it has one.
+    Email {
+        /// Mail server, as host or host:port.
+        #[arg(long)]
+        server: String,
+        /// Encryption of the connection. Default: tls, but starttls for the ports 25 and 587.
+        #[arg(long)]
+        security: Option<Security>,
+        /// User name of the account.
+        #[arg(long)]
+        user: Option<String>,
+        /// Address of the sender.
+        #[arg(long, value_name = "ADDRESS")]
+        from: String,
+        /// Address of the recipient.
+        #[arg(long, value_name = "ADDRESS")]
+        to: String,
+    },
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Least {
+    Info,
+    Warning,
+    Critical,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+enum Security {
+    /// TLS from the first byte (port 465).
+    Tls,
+    /// TLS after a greeting (port 587).
+    Starttls,
+    /// No encryption, only for a server on this computer (port 25).
+    None,
+}
+
+impl Security {
+    /// Encryption that servers expect at this port. Source: RFC 8314, 3.3.
+    fn usual_for(server: &str) -> Self {
+        match server.trim().rsplit_once(':') {
+            Some((_, "25" | "587")) => Self::Starttls,
+            _ => Self::Tls,
+        }
+    }
+}
+
+impl Least {
+    fn severity(self) -> Severity {
+        match self {
+            Self::Info => Severity::Info,
+            Self::Warning => Severity::Warning,
+            Self::Critical => Severity::Critical,
+        }
+    }
+}
+
+impl AddArguments {
+    fn target(&self) -> anyhow::Result<ChannelTarget> {
+        let ask = |question: &str| secret(self.secret_file.as_deref(), question, "--secret-file");
+        Ok(match &self.target {
+            Target::Webhook => ChannelTarget::Webhook { url: ask("Address of the webhook")? },
+            Target::Ntfy { server, token_file } => {
+                let token = token_file.as_deref().map(|file| secret(Some(file), "", "")).transpose()?;
+                ChannelTarget::Ntfy { server: server.clone(), topic: ask("Topic")?, token }
+            }
+            Target::Telegram { chat, server } => ChannelTarget::Telegram {
+                server: server.clone(),
+                chat: chat.clone(),
+                token: ask("Token of the bot")?,
+            },
+            Target::Email { server, security, user, from, to } => ChannelTarget::Email {
+                server: server.clone(),
+                security: match security.unwrap_or_else(|| Security::usual_for(server)) {
+                    Security::Tls => MailSecurity::Tls,
+                    Security::Starttls => MailSecurity::StartTls,
+                    Security::None => MailSecurity::None,
+                },
+                password: user.as_ref().map(|_| ask("Password of the account")).transpose()?,
+                user: user.clone(),
+                from: from.clone(),
+                to: to.clone(),
+            },
+        })
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let reply = match &arguments.command {
+            None => node.channels(ChannelsRequest {}).await?,
+            Some(Command::Add(add)) => {
+                let request =
+                    SetChannelRequest { id: None, target: Some(add.target()?), least: add.least.severity() };
+                let added = node.set_channel(request).await?;
+                let id = added.channels.last().map(|channel| channel.id).unwrap_or_default();
+                output::stderr_line(format!("Added channel {id}. Sending a test …"));
+                node.test_channel(TestChannelRequest { id }).await?
+            }
+            Some(Command::Test { id }) => node.test_channel(TestChannelRequest { id: *id }).await?,
+            Some(Command::Set { id, least }) => {
+                let request = SetChannelRequest { id: Some(*id), target: None, least: least.severity() };
+                node.set_channel(request).await?
+            }
+            Some(Command::Digest { state }) => {
+                node.set_digest(SetDigestRequest { on: matches!(state, OnOff::On) }).await?
+            }
+            Some(Command::Heartbeat { state, secret_file }) => {
+                let address = || secret(secret_file.as_deref(), "Address to call", "--secret-file");
+                let url = matches!(state, OnOff::On).then(address).transpose()?;
+                node.set_heartbeat(SetHeartbeatRequest { url }).await?
+            }
+            Some(Command::Mute { kind }) => {
+                node.mute_kind(MuteKindRequest { kind: kind.clone(), muted: true }).await?
+            }
+            Some(Command::Unmute { kind }) => {
+                node.mute_kind(MuteKindRequest { kind: kind.clone(), muted: false }).await?
+            }
+            Some(Command::Quiet { hours }) => {
+                node.set_quiet_hours(SetQuietHoursRequest { hours: quiet_hours(hours)? }).await?
+            }
+            Some(Command::Allow { contact }) => allow(&mut node, contact, true).await?,
+            Some(Command::Refuse { contact }) => allow(&mut node, contact, false).await?,
+            Some(Command::Remove { id }) => node.remove_channel(RemoveChannelRequest { id: *id }).await?,
+        };
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            output::line(text(&reply, now_ms()));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+async fn allow(node: &mut Client, contact: &str, allowed: bool) -> Result<ChannelsReply, UiError> {
+    node.allow_contact(AllowContactRequest { goes_to: contact.to_owned(), allowed }).await?;
+    node.channels(ChannelsRequest {}).await
+}
+
+fn quiet_hours(text: &str) -> anyhow::Result<Option<QuietHours>> {
+    if text == "off" {
+        return Ok(None);
+    }
+    let minute = |text: &str| {
+        let (hour, minute) = text.split_once(':')?;
+        let hour: u16 = hour.parse().ok()?;
+        let minute: u16 = minute.parse().ok()?;
+        (hour < 24 && minute < 60).then_some(hour * 60 + minute)
+    };
+    // Phone keyboards turn a hyphen into a dash.
+    let hours = text.split_once(['-', '–']).and_then(|(from, to)| {
+        Some(QuietHours { from_minute: minute(from.trim())?, to_minute: minute(to.trim())? })
+    });
+    hours
+        .map(Some)
+        .ok_or_else(|| UiError::value_refused("Enter a time range such as 22:00-07:00, or off.").into())
+}
+
+fn text(reply: &ChannelsReply, now_ms: u64) -> String {
+    let mut lines: Vec<String> = reply.channels.iter().map(|channel| row(channel, now_ms)).collect();
+    if lines.is_empty() {
+        lines.push(
+            "No channels. Alerts are shown only on this computer. To add a channel: hearth alerts channels add --help"
+                .into(),
+        );
+    }
+    lines.extend(reply.heartbeat.as_ref().map(|heartbeat| heartbeat_row(heartbeat, now_ms)));
+    let NotificationSettings { quiet, digest, muted } = &reply.telling;
+    if let Some(QuietHours { from_minute: from, to_minute: to }) = *quiet {
+        let clock = |minute: u16| format!("{:02}:{:02}", minute / 60, minute % 60);
+        lines.push(format!(
+            "Quiet from {} to {}: only critical alerts are shown and sent.",
+            clock(from),
+            clock(to)
+        ));
+    }
+    if *digest && !reply.channels.is_empty() {
+        lines.push("Digest at 9:00 if something happened in the last day.".into());
+    }
+    if !muted.is_empty() {
+        lines.push(format!("Muted unless critical: {}.", muted.join(", ")));
+    }
+    lines.join("\n")
+}
+
+fn heartbeat_row(heartbeat: &HeartbeatView, now_ms: u64) -> String {
+    let last = heartbeat.last.as_ref().map_or("no call yet".into(), |last| match &last.error {
+        None => format!("last call arrived {}", moment(last.at_ms, now_ms)),
+        Some(error) => format!("last call failed {}: {error}", moment(last.at_ms, now_ms)),
+    });
+    let withheld = heartbeat.withheld.as_ref().map(|reason| format!(". No calls at the moment: {reason}"));
+    format!("Heartbeat to {} every 5 minutes  {last}{}", heartbeat.goes_to, withheld.unwrap_or_default())
+}
+
+fn row(channel: &ChannelView, now_ms: u64) -> String {
+    let kind = channel.kind.word();
+    let last = match &channel.last {
+        None => "nothing sent since the node started".into(),
+        Some(last) => match &last.error {
+            None => format!("arrived {}", moment(last.at_ms, now_ms)),
+            Some(error) => format!("not delivered {}: {error}", moment(last.at_ms, now_ms)),
+        },
+    };
+    let least = words::severity(channel.least);
+    format!("{}  {kind} {}  from {least} on  {last}", channel.id, channel.goes_to)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn default_encryption_follows_the_port_and_is_never_none() {
+        for server in ["mail.example:587", "[::1]:587", "localhost:25"] {
+            assert_eq!(Security::usual_for(server), Security::Starttls, "{server}");
+        }
+        for server in ["mail.example", "mail.example:465", "mail.example:1587", "[::587]"] {
+            assert_eq!(Security::usual_for(server), Security::Tls, "{server}");
+        }
+    }
+}

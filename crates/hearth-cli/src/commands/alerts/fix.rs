@@ -1,0 +1,154 @@
+//! `hearth alerts fix`: the steps against an alert.
+
+use std::io::IsTerminal as _;
+use std::process::ExitCode;
+
+use hearth_api::alerts::Alert;
+use hearth_api::commands::StatusRequest;
+use hearth_api::runbook::{StepAction, first_open};
+use hearth_api::view::NodeView;
+
+use crate::commands::status::next_view;
+use crate::words::{moment, now_ms, severity};
+use crate::node::NodeArguments;
+use crate::output::print_json;
+use crate::output;
+
+/// Shows the steps against the alerts of a kind, or against the most severe alert. In a terminal, it shows them
+/// after each progress until the alerts end.
+pub(crate) async fn fix(node: &NodeArguments, code: Option<&str>) -> anyhow::Result<ExitCode> {
+    let mut client = node.connect().await?;
+    let view = client.status(StatusRequest {}).await?;
+    let mut alerts = view.alerts.clone();
+    match code {
+        Some(code) => alerts.retain(|alert| alert.kind.code() == code),
+        None => alerts.truncate(1),
+    }
+    if node.json {
+        print_json(&alerts);
+        return Ok(ExitCode::SUCCESS);
+    }
+    if alerts.is_empty() {
+        output::line(nothing(code));
+        return Ok(ExitCode::SUCCESS);
+    }
+    print(&view, &alerts, node);
+    if !std::io::stdout().is_terminal() {
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    let keys: Vec<String> = alerts.iter().map(Alert::key).collect();
+    let mut subscription = client.follow()?;
+    loop {
+        let view = next_view(&mut subscription).await?;
+        let current = view.alerts.iter().filter(|alert| keys.contains(&alert.key()));
+        let current: Vec<Alert> = current.cloned().collect();
+        if current.is_empty() {
+            output::line("\nThe alert is over.");
+            return Ok(ExitCode::SUCCESS);
+        }
+        if progress(&current) != progress(&alerts) {
+            output::line("");
+            print(view, &current, node);
+            alerts = current;
+        }
+    }
+}
+
+/// Answer if no such alert is current. The code can also be mistyped.
+fn nothing(code: Option<&str>) -> String {
+    let of_code = |code: &str| {
+        format!("There is no alert {code} at the moment. The steps against all kinds: hearth alerts handbook")
+    };
+    code.map_or("No alerts.".to_owned(), of_code)
+}
+
+/// Which steps of each alert are done.
+fn progress(alerts: &[Alert]) -> Vec<(String, Vec<Option<bool>>)> {
+    let done = |alert: &Alert| alert.steps.iter().map(|step| step.done).collect();
+    alerts.iter().map(|alert| (alert.key(), done(alert))).collect()
+}
+
+fn print(view: &NodeView, alerts: &[Alert], node: &NodeArguments) {
+    let pages = alerts.iter().map(|alert| page(alert, &view.title_of(alert), node, now_ms()));
+    output::line(pages.collect::<Vec<_>>().join("\n\n"));
+}
+
+fn page(alert: &Alert, title: &str, node: &NodeArguments, now_ms: u64) -> String {
+    let kind = severity(alert.severity);
+    let since = moment(alert.since_ms, now_ms);
+    let mut lines = vec![format!("{kind}: {title} (since {since})")];
+    // Some alerts name the cost themselves.
+    let waiting = if alert.text.contains(&alert.waiting) { "" } else { alert.waiting.as_str() };
+    lines.push(format!("{} {waiting}", alert.text).trim_end().to_owned());
+    let open = first_open(&alert.steps);
+    for (position, step) in alert.steps.iter().enumerate() {
+        let next = open == Some(position);
+        let done = step.done == Some(true);
+        lines.push(format!("{} [{}] {}", if next { '>' } else { ' ' }, if done { 'x' } else { ' ' }, step.say));
+        if !done && let Some(action) = &step.then {
+            lines.push(format!("        {}", shown(action, node)));
+        }
+    }
+    lines.join("\n")
+}
+
+fn shown(action: &StepAction, node: &NodeArguments) -> String {
+    match action {
+        StepAction::Open { place } => command(place.command(), node),
+        StepAction::Run { command: given } => command(given, node),
+        StepAction::Copy { text } => format!("Message to copy: {text}"),
+        StepAction::Measure => command("hearth doctor", node),
+    }
+}
+
+fn command(given: &str, node: &NodeArguments) -> String {
+    if given.starts_with("hearth ") { node.command(given) } else { given.to_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn steps_of_past_alerts_are_in_the_handbook() {
+        assert_eq!(nothing(None), "No alerts.");
+        assert!(nothing(Some("not_signing")).ends_with("hearth alerts handbook"));
+    }
+
+    #[test]
+    fn page_marks_the_first_open_step_and_names_the_node_in_its_commands() {
+        let step = |say: &str, done: Option<bool>, then| json!({"say": say, "done": done, "then": then});
+        let steps = [
+            step("Online.", Some(true), json!({"kind": "measure"})),
+            step("Look.", None, json!({"kind": "open", "place": "cluster"})),
+            step("Start it.", Some(false), json!({"kind": "run", "command": "docker compose up -d"})),
+            step("Write.", None, json!({"kind": "copy", "text": "Hi Priya"})),
+            step("Signs.", Some(false), json!(null)),
+        ];
+        let alert: Alert = serde_json::from_value(json!({"kind": {"code": "other_chain"}, "cluster": null,
+            "severity": "critical", "since_ms": 1, "recovering_since_ms": null, "resolved_ms": null,
+            "title": "Another chain", "text": "It does not sign.", "action": null, "why": "", "rests": null,
+            "steps": steps, "waiting": "Waiting costs nothing."}))
+        .unwrap();
+        let node = NodeArguments { data_dir: Some("my node".into()), json: false };
+        let page = page(&alert, &alert.title, &node, 1);
+        let (first, steps) = page.split_once('\n').unwrap();
+        assert!(first.contains("Another chain"), "{first}");
+        let expected = "\
+It does not sign. Waiting costs nothing.
+  [x] Online.
+> [ ] Look.
+        hearth status --data-dir \"my node\"
+  [ ] Start it.
+        docker compose up -d
+  [ ] Write.
+        Message to copy: Hi Priya
+  [ ] Signs.";
+        assert_eq!(steps, expected);
+        let same = Alert { text: alert.waiting.clone(), ..alert };
+        assert_eq!(super::page(&same, &same.title, &node, 1).matches("Waiting costs nothing.").count(), 1);
+    }
+}

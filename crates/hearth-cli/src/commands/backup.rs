@@ -1,0 +1,315 @@
+//! `hearth backup`.
+
+mod operator;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::{Args, Subcommand};
+use hearth_api::secret::Secret;
+use hearth_cluster::{BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup};
+use hearth_home::folder::{COMMITTEE_KEYS, LOCK, cluster_folders, home_of};
+use hearth_home::{BackupNotes, LeftBehind, NodePart};
+use hearth_settings::Settings;
+use hearth_settings::this_computer::foreign_addresses;
+use hearth_ssv_node::backup::{is_backup, next_to};
+use hearth_ssv_node::folder::operator_folder;
+use hearth_text::text;
+
+use crate::data_folder::{cluster_folder, data_folder, no_cluster};
+use crate::given::path;
+use crate::installation::{installation, warn_after_sudo};
+use crate::words::now_ms;
+use crate::progress::work;
+use crate::verify_options::VerifyArguments;
+use crate::{output, secret};
+
+/// Subcommands of `hearth backup`.
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Write an encrypted backup with the node key, the key shares, the cluster files and the settings.
+    ///
+    /// The node can keep running. The program age (age-encryption.org) can open the backup of a cluster as well.
+    ///
+    /// The key of an operator of SSV Network gets a second file, FILE.ssv-operator.json. Without a cluster, it is in FILE.
+    Create(CreateArguments),
+    /// Prove that each key share in a backup can be restored, without restoring it.
+    #[command(visible_alias = "practise")]
+    Test(TestArguments),
+    /// Restore a backup into a new data folder.
+    ///
+    /// Do this only if the old node will never run again. The restored node waits for three epochs, about 20
+    /// minutes, before it signs.
+    ///
+    /// The key of an operator of SSV Network can also go into the folder of a stopped node. It waits as after an import.
+    Restore(RestoreArguments),
+}
+
+/// Options of `hearth backup create`.
+#[derive(Args)]
+pub(crate) struct CreateArguments {
+    /// New backup file, such as maya.hearthbackup.
+    #[arg(value_parser = path())]
+    file: PathBuf,
+    /// Data folder of the node. Default: hearth, or that of the app if there is none here
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
+    /// One of several clusters, by the beginning of its lock hash.
+    #[arg(long, value_name = "HASH")]
+    cluster: Option<String>,
+    #[command(flatten)]
+    passphrase: PassphraseArguments,
+    #[command(flatten)]
+    verify: VerifyArguments,
+}
+
+/// Options of `hearth backup test`.
+#[derive(Args)]
+pub(crate) struct TestArguments {
+    /// Backup file.
+    #[arg(value_parser = path())]
+    file: PathBuf,
+    /// Data folder of the node, which notes the test because a deposit needs it. Default: hearth, or that of the app if there is none here
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
+    #[command(flatten)]
+    passphrase: PassphraseArguments,
+    #[command(flatten)]
+    verify: VerifyArguments,
+}
+
+/// Options of `hearth backup restore`.
+#[derive(Args)]
+pub(crate) struct RestoreArguments {
+    /// Backup file.
+    #[arg(value_parser = path())]
+    file: PathBuf,
+    /// New data folder, absent or empty.
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: PathBuf,
+    /// Do not ask whether the old node has stopped permanently.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    passphrase: PassphraseArguments,
+    #[command(flatten)]
+    verify: VerifyArguments,
+}
+
+/// Source of the passphrase.
+#[derive(Args)]
+struct PassphraseArguments {
+    /// Read the passphrase from a text file instead of the terminal. It may have several lines.
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    passphrase_file: Option<PathBuf>,
+}
+
+impl PassphraseArguments {
+    /// Returns the passphrase. Asks twice for a new one.
+    fn get(&self, new: bool) -> anyhow::Result<Secret> {
+        let file = self.passphrase_file.as_deref();
+        let ask = |question: &str| secret::passphrase(file, question, "--passphrase-file");
+        let passphrase = ask("Passphrase of the backup")?;
+        if new && file.is_none() && ask("Repeat the passphrase")? != passphrase {
+            bail!("the two passphrases differ; nothing was written");
+        }
+        Ok(passphrase)
+    }
+}
+
+pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
+    match command {
+        Command::Create(arguments) => create(&arguments),
+        Command::Test(arguments) => run_test(&arguments),
+        Command::Restore(arguments) => run_restore(&arguments),
+    }
+}
+
+fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
+    let CreateArguments { file, data_dir, cluster, passphrase, verify } = arguments;
+    let data_dir = data_folder(data_dir.as_deref());
+    let data_dir = &match cluster {
+        Some(hash) => folder_by_hash(&data_dir, hash)?,
+        None => cluster_folder(data_dir)?,
+    };
+    let home = home_of(data_dir);
+    let has_cluster = !matches!(data_dir.join(LOCK).try_exists(), Ok(false));
+    let has_operator = operator_folder(home).is_some();
+    if !has_cluster && !has_operator {
+        if home.join(COMMITTEE_KEYS).exists() {
+            bail!(
+                "this node has no key that signs. To save the key shares and proofs of your validators: hearth cluster committee backup FOLDER"
+            );
+        }
+        bail!("{}", no_cluster(data_dir));
+    }
+    warn_after_sudo(data_dir);
+    let verify = verify.for_own(data_dir)?;
+    let passphrase = passphrase.get(true)?;
+
+    let left_behind = if has_cluster {
+        back_up_cluster(data_dir, file, &passphrase, &verify)?
+    } else {
+        operator::create(home, file, &passphrase)?
+    };
+    let has_two_files = has_cluster && has_operator;
+    if has_two_files {
+        operator::create(home, &next_to(file), &passphrase)?;
+    }
+    print_left_behind(&left_behind.without(&NodePart::OperatorKey));
+    let files = if has_two_files { "both backup files together. Keep them" } else { "the file" };
+
+    // The test is noted in the folder of the node.
+    let given = arguments.data_dir.as_deref();
+    let folder = given.map(|folder| format!(" --data-dir {}", output::argument(folder))).unwrap_or_default();
+    output::line(format!(
+        "\nKeep {files} and the passphrase in different places, away from this computer. Test the backup:\n\n  \
+         hearth backup test {}{folder}\n\nNever run the same key share on two computers.",
+        output::argument(file)
+    ));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn folder_by_hash(home: &Path, beginning: &str) -> anyhow::Result<PathBuf> {
+    let beginning = format!("0x{}", beginning.trim_start_matches("0x").to_lowercase());
+    let mut folders = cluster_folders(home)?;
+    folders
+        .retain(|folder| stated_lock_hash(folder).is_some_and(|hash| hash.to_string().starts_with(&beginning)));
+    match folders.as_slice() {
+        [only] => Ok(only.clone()),
+        _ => bail!(
+            "{} clusters have a lock hash that begins with {beginning}. hearth status shows the command for each missing backup",
+            folders.len()
+        ),
+    }
+}
+
+fn back_up_cluster(
+    data_dir: &Path,
+    file: &Path,
+    passphrase: &Secret,
+    verify: &VerifyOptions,
+) -> anyhow::Result<LeftBehind> {
+    let installation = installation();
+    let now_ms = now_ms();
+    let made = work("Opening the key shares", |progress| {
+        back_up(data_dir, file, passphrase, verify, &installation, now_ms, progress)
+            .map_err(anyhow::Error::from)
+    })??;
+    BackupNotes { made_ms: Some(now_ms), ..BackupNotes::of(data_dir) }.keep(data_dir);
+    output::line(format!("Wrote {}.\n{}", file.display(), describe(&made)));
+    output::line(made.sheet.map_or_else(
+        || "The emergency sheet was not written. To print it: hearth validator emergency-sheet VALIDATOR".into(),
+        |sheet| {
+            format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
+        },
+    ));
+    Ok(made.left_behind)
+}
+
+fn print_left_behind(left_behind: &LeftBehind) {
+    output::line(format!("\n{}", left_behind.of_backup().join("\n")));
+}
+
+fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
+    let TestArguments { file, data_dir, passphrase, verify } = arguments;
+    let data_dir = data_folder(data_dir.as_deref());
+    let verify = verify.for_foreign(Path::new(""));
+    let passphrase = passphrase.get(false)?;
+    if is_backup(file) {
+        print_left_behind(&operator::test(home_of(&data_dir), file, &passphrase)?);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let facts = work("Opening the key shares", |progress| {
+        test_backup(file, &passphrase, &verify, progress).map_err(anyhow::Error::from)
+    })??;
+    // A backup proves nothing about other clusters.
+    if let Some(cluster) = &facts.folder_in(&data_dir) {
+        BackupNotes { tested_ms: Some(now_ms()), ..BackupNotes::of(cluster) }.keep(cluster);
+    }
+    output::line(format!("This backup can be restored. No key was written.\n{}", describe(&facts)));
+    if facts.read_as_before {
+        output::warnings(&[
+            "this backup was encrypted by an earlier version, which used the first line of the passphrase file without changes. \
+             Create a new backup. It opens with the same words, typed or from a file"
+                .to_owned(),
+        ]);
+    }
+    let of_operator = next_to(file);
+    let mut left_behind = facts.lacks_of(home_of(&data_dir));
+    if of_operator.exists() {
+        operator::test(home_of(&data_dir), &of_operator, &passphrase)?;
+        left_behind = left_behind.without(&NodePart::OperatorKey);
+    }
+    print_left_behind(&left_behind);
+    Ok(ExitCode::SUCCESS)
+}
+
+fn run_restore(arguments: &RestoreArguments) -> anyhow::Result<ExitCode> {
+    let RestoreArguments { file, data_dir, yes, passphrase, verify } = arguments;
+    if !yes {
+        crate::commands::charon::transfer::confirm(
+            "Restore only if the old node will never run again. Two nodes with the same key share can get the validators slashed,\n\
+             and slashing protection does not prevent that.",
+        )?;
+    }
+    warn_after_sudo(data_dir);
+    let verify = verify.for_foreign(Path::new(""));
+    let installation = installation();
+    let passphrase = passphrase.get(false)?;
+    if is_backup(file) {
+        return operator::restore(home_of(data_dir), file, &passphrase);
+    }
+    let Restored { facts, node_settings } = work("Opening the key shares", |progress| {
+        restore(file, data_dir, &passphrase, &verify, &installation, progress).map_err(anyhow::Error::from)
+    })??;
+    let home = home_of(data_dir);
+    output::line(format!(
+        "Restored the backup to {}.\n{}\n\nThe node waits for three epochs after its first start, about 20 minutes, before it signs. The backup \
+         does not\nhave the last messages that the old node signed. Start the node in the app, or with: hearth run --data-dir {}",
+        data_dir.display(),
+        describe(&facts),
+        output::argument(home)
+    ));
+    print_left_behind(&facts.left_behind);
+    add_settings(home, &node_settings);
+    for address in Settings::load(data_dir).iter().flat_map(foreign_addresses) {
+        output::line(format!("\n{}", address.sentence(&data_dir.join(hearth_settings::FILE_NAME))));
+    }
+    let of_operator = next_to(file);
+    if is_backup(&of_operator) && operator_folder(home).is_none() {
+        output::line(format!(
+            "\nThe old node also had an operator of SSV Network. Restore its key before the start:\n\n  hearth backup restore {} --data-dir {}",
+            output::argument(&of_operator),
+            output::argument(home)
+        ));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Adds the settings of the old node that a data folder lacks. Prints only their names, because addresses can
+/// contain secrets.
+fn add_settings(home: &Path, values: &toml::Table) {
+    match hearth_settings::add_missing(home, values) {
+        Ok((names, _)) if names.is_empty() => {}
+        Ok((names, _)) => output::line(format!("\nAdded to settings.toml: {}.", names.join(", "))),
+        Err(_) => output::warnings(&[text!("import.settingsNotAdded")]),
+    }
+    output::line(if hearth_home::channels_file::exists(home) {
+        "\nThe node has its alert settings. After the start, test each notification channel."
+    } else {
+        "\nThe node has no notification channels. Set them up after the start."
+    });
+}
+
+fn describe(facts: &BackupFacts) -> String {
+    let BackupFacts { name, lock_hash, operator, operators, validators, made_ms, .. } = facts;
+    let named = if name.is_empty() { String::new() } else { format!(" \"{}\"", output::plain(name)) };
+    let made = i64::try_from(*made_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+    let made = made.map(|made| format!(", made {}", made.strftime("%Y-%m-%d %H:%M UTC"))).unwrap_or_default();
+    format!(
+        "  {operator} of {operators} in the cluster{named}, {} with a key share each{made}\n  lock hash {lock_hash}",
+        output::counted(*validators, "validator")
+    )
+}

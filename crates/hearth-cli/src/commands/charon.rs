@@ -1,0 +1,50 @@
+//! `hearth charon`: migration from and to Charon, and the commands that exchange files the way Charon's do.
+
+mod ceremony_options;
+mod ceremony_progress;
+pub(super) mod create;
+pub(super) mod dkg;
+pub(super) mod edit;
+pub(super) mod transfer;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Create a data directory from Charon's .charon directory, which stays unchanged.
+    ///
+    /// Hearth checks every hash, signature, key share and deposit, and encrypts the passwords of the key shares for
+    /// this computer.
+    #[command(after_help = "Example:\n  hearth charon import .charon --slashing-protection history.json")]
+    Import(Box<transfer::ImportArguments>),
+    /// Create a .charon directory for Charon. It has the passwords of your key shares in plain text.
+    Export(Box<transfer::ExportArguments>),
+    /// Create a node key, a cluster definition or a whole cluster as files.
+    ///
+    /// If every operator runs Hearth, invitations are easier: hearth cluster create
+    #[command(subcommand)]
+    Create(create::Command),
+    /// Run the key ceremony (DKG) of a cluster definition with the other operators.
+    ///
+    /// All operators start it at about the same time, with the same definition. If a computer restarts and everyone
+    /// runs Hearth, run the same command again while the others wait.
+    Dkg(dkg::Arguments),
+    /// Change a stopped cluster: renew its key shares, change its operators, or add validators.
+    ///
+    /// All operators stop their nodes, and start the same change at about the same time. The result is a new
+    /// directory next to the old one.
+    #[command(subcommand)]
+    Edit(edit::Command),
+}
+
+pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
+    match command {
+        Command::Import(arguments) => transfer::import(&arguments),
+        Command::Export(arguments) => transfer::export(&arguments),
+        Command::Create(command) => create::run(command),
+        Command::Dkg(arguments) => dkg::run(&arguments),
+        Command::Edit(command) => edit::run(command),
+    }
+}

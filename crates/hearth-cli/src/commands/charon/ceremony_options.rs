@@ -1,0 +1,149 @@
+//! Options of all commands that meet the other operators in a ceremony.
+
+use std::ops::RangeInclusive;
+use std::path::Path;
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+use hearth_settings::Settings;
+use hearth_setup::{CeremonyOptions, Release};
+use hearth_types::typed::items;
+use jiff::SignedDuration;
+
+use crate::given::FreeText;
+use crate::prompt::agreed;
+use crate::output;
+use crate::relay_options::{RelayArguments, offer_obol_relays};
+use crate::verify_options::VerifyArguments;
+
+/// Options of a ceremony.
+#[derive(Args)]
+pub(crate) struct CeremonyArguments {
+    /// Address for connections from other operators, such as 0.0.0.0:3610.
+    #[arg(long, num_args = 1.., value_name = "IP:PORT")]
+    p2p_tcp_address: Vec<String>,
+    /// Address of another operator, by its number in the cluster, such as 2=192.168.1.20:3610.
+    #[arg(long = "peer", num_args = 1.., value_name = "NUMBER=ADDRESS")]
+    peers: Vec<String>,
+    #[command(flatten)]
+    relays: RelayArguments,
+    /// Name that the other operators see, at most 32 bytes.
+    #[arg(long, allow_hyphen_values = true, value_parser = FreeText)]
+    nickname: Option<String>,
+    /// Charon version of the ceremony. Default: 1.11, or 1.10 if an operator runs it
+    ///
+    /// All operators need the same one, and 1.11 means 1.11.0-rc3 or later. The node finds out the version of
+    /// the others.
+    #[arg(long, value_enum, value_name = "VERSION")]
+    charon: Option<CharonVersion>,
+    /// Do not ask to confirm the matching words and the withdrawal addresses. Without a terminal, the command
+    /// never asks.
+    #[arg(long)]
+    pub(crate) yes: bool,
+    /// Write keystores with weak passwords, which is faster. For test networks only.
+    #[arg(long)]
+    insecure_keys: bool,
+    #[command(flatten)]
+    pub(crate) verify: VerifyArguments,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum CharonVersion {
+    #[value(name = "1.10")]
+    V1_10,
+    #[value(name = "1.11")]
+    V1_11,
+}
+
+impl CeremonyArguments {
+    /// Combines the command line with the settings of the data folder.
+    pub(crate) fn options(
+        &self,
+        folder: &Path,
+        mut settings: Settings,
+        timeout: Duration,
+    ) -> anyhow::Result<CeremonyOptions> {
+        if !self.p2p_tcp_address.is_empty() {
+            settings.listen = items(&self.p2p_tcp_address);
+        }
+        for peer in items(&self.peers) {
+            settings.add_peer(&peer)?;
+        }
+        self.relays.apply(&mut settings.relays);
+        if let Some(nickname) = &self.nickname {
+            settings.nickname.clone_from(nickname);
+        }
+        Ok(CeremonyOptions {
+            verify: self.verify.for_own(folder)?,
+            listen: settings.listen,
+            peers: settings.peers,
+            relays: settings.relays,
+            nickname: settings.nickname,
+            timeout,
+            release: self.charon.map(|version| match version {
+                CharonVersion::V1_10 => Release::V1_10,
+                CharonVersion::V1_11 => Release::V1_11,
+            }),
+            insecure_keys: self.insecure_keys,
+            sealed: false,
+        })
+    }
+}
+
+/// Remedy if this node has no way to the other operators.
+pub(crate) const UNREACHABLE: &str = "Operators with Charon meet through the public relays of Obol. To use them, add --obol-relays. Otherwise add another relay \
+     (--relay ADDRESS), the addresses of the operators (--peer NUMBER=ADDRESS), or an address for their connections \
+     (--p2p-tcp-address IP:PORT).";
+
+/// Checks that this node has a relay or the addresses of all operators. If not, offers the relays of Obol (if
+/// the command `asks` questions), and then prints a warning.
+pub(crate) async fn find_way(
+    folder: &Path,
+    options: &mut CeremonyOptions,
+    operators: usize,
+    asks: bool,
+) -> anyhow::Result<()> {
+    let lacks_way =
+        |options: &CeremonyOptions| options.relays.is_empty() && options.peers.len() + 1 < operators;
+    if asks && lacks_way(options) {
+        offer_obol_relays(folder, &mut options.relays, |question| agreed(question, "yes")).await?;
+    }
+    if lacks_way(options) && !options.listen.is_empty() {
+        output::stderr_line(
+            "\nSome operators have no address, so they have to connect to this node. Operators with Charon meet through the public \
+             relays of Obol. To use them, add --obol-relays",
+        );
+    }
+    Ok(())
+}
+
+/// Parses a time as Charon writes it, or a number of seconds.
+pub(crate) fn time_limit(text: &str, allowed: &RangeInclusive<Duration>) -> Option<Duration> {
+    let given = match text.parse() {
+        Ok(seconds) => Some(Duration::from_secs(seconds)),
+        Err(_) => text.parse::<SignedDuration>().ok().and_then(|given| Duration::try_from(given).ok()),
+    };
+    given.filter(|given| allowed.contains(given))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_limit_is_a_number_of_seconds_or_a_time_of_charon() {
+        let allowed = Duration::from_secs(10)..=Duration::from_secs(86_400);
+        for (text, seconds) in [
+            ("120", Some(120)),
+            ("2m", Some(120)),
+            ("1m30s", Some(90)),
+            ("1h0m0s", Some(3_600)),
+            ("9", None),
+            ("2d", None),
+            ("-2m", None),
+            ("soon", None),
+        ] {
+            assert_eq!(time_limit(text, &allowed), seconds.map(Duration::from_secs), "{text}");
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! `hearth charon create cluster`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::Args;
+use hearth_cluster::{
+    Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, VerifyOptions, create_cluster,
+    history_near, read_chosen_keys, read_definition, read_keys,
+};
+use hearth_home::clock;
+use hearth_signer_process::give_up_network;
+use hearth_slashing_data::SlashingDataError;
+use hearth_types::{Network, ValidatorPubkey};
+
+use super::cluster_options::ClusterOptionArguments;
+use super::copies::CopyCheck;
+use crate::given::path;
+use crate::installation::warn_after_sudo;
+use crate::commands::cluster::moved_keys::Choice;
+use crate::output;
+use crate::progress::work;
+use crate::verify_options::ExecutionClientArgument;
+
+/// Default number of operators.
+const DEFAULT_OPERATORS: u8 = 4;
+
+/// Options of `hearth charon create cluster`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Folder for the new folders node0, node1, …, one per operator.
+    #[arg(long, default_value = "./", value_name = "DIR", value_parser = path())]
+    cluster_dir: PathBuf,
+    /// Number of operators, at least 3. Default: 4
+    #[arg(long, value_parser = clap::value_parser!(u8).range(3..=254))]
+    nodes: Option<u8>,
+    /// Number of validators. Default: 1, or the number of split keys
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=65_536))]
+    num_validators: Option<u32>,
+    #[command(flatten)]
+    options: ClusterOptionArguments,
+    /// Cluster definition to create the cluster from: a file or an http(s) address.
+    ///
+    /// The new nodes replace the operators that it names.
+    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["nodes", "num_validators"])]
+    definition_file: Option<String>,
+    #[command(flatten)]
+    execution: ExecutionClientArgument,
+    /// Split the keys of existing validators instead of creating new ones.
+    ///
+    /// First stop their old validator client, and wait for two finalized epochs, about 13 minutes. Two signers
+    /// with one key get it slashed. With an execution client, keys whose shares were copied in SSV Network are refused.
+    #[arg(long, requires = "split_keys_dir", conflicts_with = "num_validators")]
+    split_existing_keys: bool,
+    /// Folder with the keystores (keystore-*.json) and passwords (keystore-*.txt) of the existing validators.
+    #[arg(long, value_name = "DIR", requires = "split_existing_keys", value_parser = path())]
+    split_keys_dir: Option<PathBuf>,
+    /// Public keys of the validators to split, with commas. Default: all of the folder
+    ///
+    /// Their order is that of the addresses. In a terminal, the command waits until you have removed these keys from
+    /// the old validator client.
+    #[arg(long, value_name = "KEYS", requires = "split_existing_keys")]
+    split_validators: Vec<String>,
+    /// Signing history of the stopped validator client, which each operator gets. Default: the one next to the keystores
+    ///
+    /// A slashing protection file (EIP-3076), a folder with such files, or the database of Lighthouse, Nimbus or Teku.
+    /// You can name several.
+    #[arg(long, num_args = 1.., value_name = "PATH", requires = "split_existing_keys", value_parser = path())]
+    slashing_protection: Vec<PathBuf>,
+    /// Write keystores with weak passwords, which is much faster. For test networks only.
+    #[arg(long)]
+    insecure_keys: bool,
+}
+
+pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    warn_after_sudo(&arguments.cluster_dir);
+    let splits = arguments.split_existing_keys;
+    let keys_dir = arguments.split_keys_dir.clone();
+    let execution_client = arguments.execution.url();
+    let history = arguments.slashing_protection.clone();
+    let choice = Choice::read(&arguments.split_validators, |_| {
+        bail!("this command has no beacon node to look up an index. Name the validators by their public keys")
+    })?;
+    let (mut creation, validators, order) = creation(arguments)?;
+    let copies =
+        splits.then(|| CopyCheck::read(&creation.blueprint, execution_client.as_deref())).transpose()?;
+    // An execution client checks the signatures of a definition.
+    if !matches!(&creation.blueprint, Blueprint::Definition { verify, .. } if verify.execution_client.is_some())
+    {
+        give_up_network();
+    }
+    let keys = match keys_dir.zip(copies) {
+        Some((folder, copies)) => {
+            let opened = work("Opening the existing keys", |progress| match choice.validators.as_slice() {
+                [] => read_keys(&folder, order, progress),
+                chosen => read_chosen_keys(None, &folder, chosen, progress),
+            })??;
+            output::warnings(
+                &opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>(),
+            );
+            output::warnings(&opened.warnings);
+
+            copies.check(&opened.validators())?;
+            choice.removal_step(&folder, &opened.validators())?;
+            creation.history = old_history(&history, &folder, &opened.validators(), &creation.network()?)?;
+            Keys::Split(opened.keys)
+        }
+        None => Keys::Fresh(validators),
+    };
+    let created = work("Encrypting the key shares", |progress| create_cluster(&creation, keys, progress))??;
+    conclude(&created, splits);
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the plan, the number of new validators, and the order of existing keys.
+fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
+    let Arguments { cluster_dir: folder, nodes, num_validators, options, definition_file, execution, .. } =
+        arguments;
+    let insecure_keys = arguments.insecure_keys;
+    let Some(source) = definition_file else {
+        let order = if options.has_addresses_each() { KeyOrder::Numbered } else { KeyOrder::Any };
+        let options = Box::new(options.cluster_options(DkgAlgorithm::Default)?);
+        let blueprint = Blueprint::Options { options, operators: nodes.unwrap_or(DEFAULT_OPERATORS) };
+        let creation = Creation { folder, blueprint, insecure_keys, history: None };
+        return Ok((creation, num_validators.unwrap_or(1), order));
+    };
+    if let Some(option) = options.first_given() {
+        bail!("{option} and --definition-file exclude each other: the definition describes the cluster");
+    }
+    let verify_options = VerifyOptions { testnet: options.testnet(), ..execution.verify_options() };
+    let definition = read_definition(&source)?;
+    let validators = u32::try_from(definition.num_validators).unwrap_or(u32::MAX);
+    let distinct = definition.validators.windows(2).any(|pair| matches!(pair, [a, b] if a != b));
+    let order = if distinct { KeyOrder::Numbered } else { KeyOrder::Any };
+    let blueprint = Blueprint::Definition { definition: Box::new(definition), verify: verify_options };
+    Ok((Creation { folder, blueprint, insecure_keys, history: None }, validators, order))
+}
+
+/// Reads the `named` signing history, or else the one next to the keystores.
+///
+/// Only warns if it finds none that it can use, so that scripts without the option keep working. Entries in
+/// the future always fail: these keys have signed them.
+fn old_history(
+    named: &[PathBuf],
+    keystores: &Path,
+    validators: &[ValidatorPubkey],
+    network: &Network,
+) -> anyhow::Result<Option<OldHistory>> {
+    let found = || history_near(keystores, &network.name).map(|found| PathBuf::from(found.path));
+    let paths = if named.is_empty() { Vec::from_iter(found()) } else { named.to_vec() };
+    if paths.is_empty() {
+        warn_of_no_history("none is next to the keystores. Export it from the stopped validator client");
+        return Ok(None);
+    }
+    let history = match OldHistory::read(&paths, validators, network, None) {
+        Err(error) if named.is_empty() && !matches!(error, SlashingDataError::Beyond { .. }) => {
+            warn_of_no_history(&error.to_string());
+            return Ok(None);
+        }
+        history => history?,
+    };
+    let coverage = history.coverage(validators);
+    output::line(format!("Each operator gets the signing history from {}.", output::paths(&paths)));
+    output::line(coverage.summary(clock::now()));
+    output::warnings(coverage.warning(clock::now()).as_slice());
+    Ok(Some(history))
+}
+
+fn warn_of_no_history(reason: &str) {
+    output::warnings(&[format!(
+        "the operators get no old signing history: {reason}\nName one with --slashing-protection PATH, or send \
+         an exported file to each operator, who adds --slashing-protection FILE to `hearth charon import`"
+    )]);
+}
+
+fn conclude(created: &Created, splits: bool) {
+    output::line(format!(
+        "Created a cluster of {} operators with {}. Any {} operators can sign.",
+        created.folders.len(),
+        output::counted(created.group_keys.len(), "validator"),
+        created.threshold
+    ));
+    output::line(format!("The lock hash is {}.\n", created.lock_hash));
+    for (number, folder) in (1..).zip(&created.folders) {
+        output::line(format!("  operator {number}: {}", folder.display()));
+    }
+    output::warnings(&created.warnings);
+    if splits {
+        output::warnings(&[
+            "no beacon node has checked that the chain finalizes. While it does not, the cluster cannot \
+                            attest for split keys, and `hearth validator resume` could get them slashed"
+                .to_owned(),
+        ]);
+        output::line(
+            "\nThese validators exist already, so do not deposit for them again. Ignore the deposit files. Remove their keys \
+             from the\nold validator client before you start any of the new nodes, to prevent slashing.",
+        );
+    }
+    output::line(
+        "\nGive each operator one folder through a channel that you trust. It has the operator's node key, key shares and\n\
+         passwords. Then delete your copies. Each operator imports the folder and starts the node:\n\n  \
+         hearth charon import FOLDER --data-dir hearth\n  \
+         hearth run --data-dir hearth --beacon-node URL --p2p-tcp-address IP:PORT --peer NUMBER=IP:PORT …",
+    );
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::Root;
+
+    use super::*;
+
+    #[test]
+    fn history_of_another_chain_fails_only_if_it_is_named() {
+        let keystores = tempfile::tempdir().unwrap();
+        let validator = ValidatorPubkey::new([1; 48]);
+        let folder = keystores.path().join("slashprotection");
+        let yaml = format!(
+            "---\ngenesisValidatorsRoot: \"{}\"\nlastSignedBlockSlot: 0\n\
+             lastSignedAttestationSourceEpoch: 0\nlastSignedAttestationTargetEpoch: 1\n",
+            Root::new([8; 32])
+        );
+        std::fs::create_dir(&folder).unwrap();
+        std::fs::write(folder.join(format!("{}.yml", "01".repeat(48))), yaml).unwrap();
+
+        let network = Network::public().next().unwrap();
+        let read = |named: &[PathBuf]| old_history(named, keystores.path(), &[validator], &network);
+        assert_eq!(read(&[]).unwrap(), None);
+        assert!(read(&[folder]).unwrap_err().to_string().contains("another chain"));
+    }
+}

@@ -1,0 +1,56 @@
+//! `hearth charon create dkg`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_cluster::{Planned, create_definition};
+
+use super::cluster_options::{AlgorithmArgument, ClusterOptionArguments};
+use crate::data_folder::new_folder;
+use crate::given::path;
+use crate::installation::warn_after_sudo;
+use crate::output;
+
+/// Options of `hearth charon create dkg`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Folder for cluster-definition.json. Default: hearth
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    output_dir: Option<PathBuf>,
+    /// Node records (ENR) of all operators, in the order of their numbers. Each operator gets one from: hearth
+    /// create enr
+    #[arg(long, num_args = 1.., value_name = "ENR", required = true)]
+    operator_enrs: Vec<String>,
+    /// Number of validators.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=65_536))]
+    num_validators: u32,
+    #[command(flatten)]
+    algorithm: AlgorithmArgument,
+    #[command(flatten)]
+    options: ClusterOptionArguments,
+}
+
+pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    let Arguments { output_dir, operator_enrs, num_validators, algorithm, options } = arguments;
+    let options = options.cluster_options(algorithm.dkg_algorithm)?;
+    let validators = usize::try_from(num_validators)?;
+    let output_dir = new_folder(output_dir.as_deref());
+    warn_after_sudo(&output_dir);
+    let Planned { path, operators, threshold, definition_hash, words, warnings } =
+        create_definition(&output_dir, &options, validators, &operator_enrs)?;
+    output::line(format!(
+        "Planned a cluster of {operators} operators with {}. Any {threshold} of them will be able to sign.\n\n  {}\n  definition hash {definition_hash}",
+        output::counted(validators, "validator"),
+        path.display(),
+    ));
+    output::warnings(&warnings);
+    output::line(format!(
+        "\nSend this file to every operator. Then compare these twelve words with each of them, for example by phone. They are\n\
+         not a secret. Operators with the same words have the same plan:\n\n{}\n\n\
+         All twelve count, because the author of a plan can find another with the same first six.\n\
+         Then create the keys in a key ceremony of all operators: hearth charon dkg --definition FILE (or charon dkg).",
+        output::words(&words)
+    ));
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,386 @@
+//! `hearth charon edit`: changes of a cluster, with the names and options of Charon.
+//!
+//! Source: obol-changes.md 2.2.
+
+use std::io::IsTerminal as _;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use hearth_cluster::{Change, ChangePlan, NewValidators, Removal, Role, cluster_words, plan_change};
+use hearth_home::folder::{CLUSTERS, node_above};
+use hearth_node::RunError;
+use hearth_settings::Settings;
+use hearth_setup::{
+    CeremonyError, ChangeConfig, DkgResult, Planned, StopSignals, peers_in_change, renewal_step_words,
+    run_change, step_words,
+};
+use hearth_types::Approved;
+use hearth_types::typed::items;
+use tokio::sync::mpsc;
+
+use super::ceremony_options::{CeremonyArguments, UNREACHABLE, find_way, time_limit};
+use super::ceremony_progress;
+use super::ceremony_progress::{ProgressPrinter, Steps};
+use super::transfer::confirm;
+use crate::data_folder::{cluster_folder, data_folder};
+use crate::given::path;
+use crate::installation::{installation, warn_after_sudo};
+use crate::logging;
+use crate::logging::LogArguments;
+use crate::output;
+use crate::plan_text::{PlanText, plan_text};
+
+/// Changes of a cluster.
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Create new key shares for the same operators.
+    RecreatePrivateKeys {
+        #[command(flatten)]
+        arguments: Arguments,
+    },
+    /// Add operators.
+    ///
+    /// As with Charon, the number of operators needed for a signature stays the same. With real money, the change is
+    /// refused if that is less than two thirds of them.
+    AddOperators {
+        /// Node records (ENR) of the new operators.
+        #[arg(long, num_args = 1.., value_name = "ENR", required = true)]
+        new_operator_enrs: Vec<String>,
+        /// Raise that number to two thirds. All operators need Hearth and this option.
+        #[arg(long)]
+        raise_threshold: bool,
+        #[command(flatten)]
+        arguments: Arguments,
+    },
+    /// Remove operators.
+    RemoveOperators {
+        /// Node records (ENR) of the operators that leave.
+        #[arg(long, num_args = 1.., value_name = "ENR", required = true)]
+        operator_enrs_to_remove: Vec<String>,
+        /// Node records (ENR) of all operators that take part. Default: those that stay
+        ///
+        /// Operators that leave can help. This is needed if too few of the others have key shares.
+        #[arg(long, num_args = 1.., value_name = "ENR")]
+        participating_operator_enrs: Vec<String>,
+        /// Operators needed for a signature. Default: two thirds, rounded up
+        #[arg(long)]
+        new_threshold: Option<u64>,
+        #[command(flatten)]
+        arguments: Arguments,
+    },
+    /// Replace an operator, who does not take part.
+    ReplaceOperator {
+        /// Node record (ENR) of the operator that leaves.
+        #[arg(long, value_name = "ENR")]
+        old_operator_enr: String,
+        /// Node record (ENR) of the new operator.
+        #[arg(long, value_name = "ENR")]
+        new_operator_enr: String,
+        #[command(flatten)]
+        arguments: Arguments,
+    },
+    /// Create more validators for the same operators.
+    AddValidators {
+        /// Number of new validators.
+        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=65_536))]
+        num_validators: u32,
+        /// Withdrawal address exactly as your wallet shows it: one for all new validators, or one each.
+        #[arg(long, num_args = 1.., value_name = "ADDRESS", required = true)]
+        withdrawal_addresses: Vec<String>,
+        /// Fee recipient: one address for all new validators, or one each.
+        #[arg(long, num_args = 1.., value_name = "ADDRESS", required = true)]
+        fee_recipient_addresses: Vec<String>,
+        #[command(flatten)]
+        arguments: Arguments,
+    },
+}
+
+/// Options of all changes.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Data folder of this operator, with the cluster lock. Its node must be stopped. Default: hearth, or that of the app if there is none here
+    ///
+    /// A new operator needs a folder with a node key (hearth charon create enr) and a copy of the cluster lock.
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
+    /// New folder for the changed cluster, absent or empty. The old one stays unchanged.
+    ///
+    /// If the passwords in the old folder are encrypted for this computer, so are the new ones. Otherwise they are
+    /// in text files, as Charon needs them.
+    #[arg(long, value_name = "DIR", default_value = "distributed_validator", value_parser = path())]
+    output_dir: PathBuf,
+    /// Time limit for each step after all operators have connected: seconds, or a time such as 10m.
+    ///
+    /// All operators need the same one. With operators who run Charon, use 10m. Their nodes reveal parts of key
+    /// shares if a message arrives later than a sixth of this time.
+    #[arg(long, default_value = "60", value_name = "SECONDS", value_parser = parse_timeout)]
+    timeout: Duration,
+    #[command(flatten)]
+    ceremony: CeremonyArguments,
+    #[command(flatten)]
+    log: LogArguments,
+}
+
+/// Shortest and longest time limit of a step. The shortest is that of Charon.
+const TIME_LIMITS: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(86_400);
+
+fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
+    time_limit(text, &TIME_LIMITS).ok_or("a time from 1m to 24h is needed, such as 10m")
+}
+
+impl Command {
+    /// The change and all other options.
+    fn parts(self) -> anyhow::Result<(Change, Arguments)> {
+        Ok(match self {
+            Self::RecreatePrivateKeys { arguments } => (Change::RenewShares, arguments),
+            Self::AddOperators { new_operator_enrs, raise_threshold, arguments } => {
+                let add = if raise_threshold { Change::Grow } else { Change::AddOperators };
+                (add(items(&new_operator_enrs)), arguments)
+            }
+            Self::RemoveOperators {
+                operator_enrs_to_remove,
+                participating_operator_enrs,
+                new_threshold,
+                arguments,
+            } => {
+                let removal = Removal {
+                    leaving: items(&operator_enrs_to_remove),
+                    participants: items(&participating_operator_enrs),
+                    // In Charon, zero selects the default.
+                    threshold: new_threshold.filter(|threshold| *threshold > 0),
+                };
+                (Change::RemoveOperators(removal), arguments)
+            }
+            Self::ReplaceOperator { old_operator_enr: old, new_operator_enr: new, arguments } => {
+                (Change::ReplaceOperator { old, new }, arguments)
+            }
+            Self::AddValidators {
+                num_validators,
+                withdrawal_addresses,
+                fee_recipient_addresses,
+                arguments,
+            } => {
+                let new = NewValidators {
+                    count: usize::try_from(num_validators)?,
+                    withdrawal_addresses: items(&withdrawal_addresses),
+                    fee_recipients: items(&fee_recipient_addresses),
+                };
+                (Change::AddValidators(new), arguments)
+            }
+        })
+    }
+}
+
+pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
+    let (change, arguments) = command.parts()?;
+    let Arguments { data_dir, output_dir, timeout, ceremony, log } = arguments;
+    logging::start(&log)?;
+    let folder = cluster_folder(data_folder(data_dir.as_deref()))?;
+    warn_after_sudo(&output_dir);
+    hearth_monitor::lifetime::check_export(&folder).map_err(RunError::Unreadable)?;
+    let mut settings = Settings::load(&folder)?;
+    let (plan, warnings) = plan_change(&folder, &change, &ceremony.verify.for_own(&folder)?)?;
+    settings.peers = peers_in_change(&plan, &settings.peers);
+    let mut options = ceremony.options(&folder, settings, timeout)?;
+    let asks = !ceremony.yes && std::io::stdin().is_terminal();
+    show_operators(&plan);
+    let network = plan.definition().network_in(&options.verify.networks()).cloned();
+    let plan = Arc::new(plan);
+    let approved = Approved::asked(Planned::change(Arc::clone(&plan), network.as_ref()), |view| {
+        let PlanText { facts, warnings: mut of_plan } = plan_text(&view.cluster, &view.effect);
+        of_plan.retain(|warning| !warnings.contains(warning));
+        let words = output::words(&view.words);
+        output::line(format!("{facts}\n\n{words}\n\nOperators with the same six words start the same change."));
+        output::warnings(&of_plan);
+        output::warnings(&warnings);
+        if asks {
+            confirm("\nCompare the words with every operator who takes part.")?;
+        }
+        if plan.effect().needs_contact() && !ceremony.yes {
+            anyhow::ensure!(
+                asks,
+                "all operators must first speak with the new one. Confirm that in a terminal, or with --yes"
+            );
+            confirm("\nThe new operator must be a person that the others have spoken with.")?;
+        }
+        Ok(())
+    })?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    let operators = plan.participants().len();
+    runtime.block_on(find_way(&folder, &mut options, operators, asks))?;
+    let steps = if plan.renews_shares() {
+        Steps { count: 5, words: renewal_step_words }
+    } else {
+        Steps { count: 7, words: step_words }
+    };
+    let config = ChangeConfig {
+        folder: folder.clone(),
+        output: output_dir.clone(),
+        plan: approved,
+        connections: None,
+        options,
+    };
+    let stop = StopSignals::default();
+    let installation = installation();
+    let (sender, events) = mpsc::unbounded_channel();
+    let ceremony = run_change(config, &installation, sender, stop.clone());
+    let printer = ProgressPrinter::new(operators, steps);
+    match ceremony_progress::run(runtime, ceremony, (events, stop), printer).map_err(explained)? {
+        Some(result) => {
+            retire(&folder);
+            conclude(&plan, &result, &folder, &output_dir);
+        }
+        None => output::line(format!(
+            "\nThe others have new key shares, and this operator has left the cluster. Keep its node running until they change to \
+             the new cluster.\nThen stop it, and destroy its old key shares in {} and in all backups.",
+            folder.display()
+        )),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints the part of each operator in a change.
+fn show_operators(plan: &ChangePlan) {
+    let lock = plan.lock();
+    output::line(format!("Change of the cluster {}, {}\n", output::plain(lock.name()), lock.lock_hash()));
+    for (operator, number) in lock.operators().iter().zip(1_u32..) {
+        let participant = plan.participants().iter().find(|participant| participant.key == operator.key);
+        match participant.map(|participant| participant.role) {
+            Some(Role::Stays | Role::Joins) => {}
+            Some(Role::Leaves) => output::line(format!("  operator {number} leaves, and helps the others")),
+            None => output::line(format!("  operator {number} leaves")),
+        }
+    }
+    for new in plan.participants().iter().filter(|participant| participant.role == Role::Joins) {
+        output::line(format!("  operator {} is new: {}", new.position.share(), new.record));
+    }
+    if plan.renews_shares() {
+        output::line("  all operators get new key shares");
+    }
+}
+
+/// Adds the next step to an error.
+fn explained(error: CeremonyError) -> anyhow::Error {
+    let remedy = match &error {
+        CeremonyError::Failed(_) | CeremonyError::Aborted { .. } | CeremonyError::Silence { .. } => {
+            "The old cluster is unchanged, so keep using it. All operators start again together, with the same command."
+        }
+        CeremonyError::Unconfirmed { .. } => {
+            "Keep using the old folder until every operator has the same cluster words (hearth cluster show). If an operator has no \
+             new files, all operators move the new folders away and start again together."
+        }
+        CeremonyError::Unsaved(_) => {
+            "This operator has no new key shares, so all operators keep using the old cluster. Fix the problem. Then all move the \
+             new folders away and start again together."
+        }
+        CeremonyError::Unreachable(_) => UNREACHABLE,
+        CeremonyError::OtherCharon { .. } | CeremonyError::TestVersion { .. } => {
+            "The old cluster is unchanged, so keep using it. All operators start again together, with the same version of Charon and \
+             without --charon."
+        }
+        _ => return error.into(),
+    };
+    anyhow::anyhow!("{error}\n{remedy}")
+}
+
+fn conclude(plan: &ChangePlan, result: &DkgResult, old: &Path, new: &Path) {
+    output::line(format!(
+        "\nThe cluster is changed. You are operator {}, and the new lock hash is {}.\n\nCluster words\n{}\n\n\
+         The new cluster is in {}. Continue with the old one until every operator has the same cluster words. Then:\n\n\
+         1. All operators stop their old nodes, also those that leave.\n\
+         2. {}\n   It waits for up to four epochs before it signs, 25 minutes on Ethereum.\n\
+         3. Create a new backup: {}",
+        result.number,
+        result.lock_hash,
+        output::words(&cluster_words(&result.lock_hash)),
+        new.display(),
+        how_to_start(old, new),
+        how_to_back_up(old, new),
+    ));
+    let old = old.display();
+    let hex = |key: &[u8; 48]| key.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let new = result.validators.iter().skip(plan.lock().validators().len());
+    let new: String = new.map(|key| format!("\n   0x{}", hex(key))).collect();
+    output::line(match plan.shares_to_destroy() {
+        0 => format!(
+            "4. Never start the node in {old} again. It has the same key shares.\n\
+             5. Let the running node check the deposit, with `hearth validator deposit`. Pay only for the new validators:{new}"
+        ),
+        needed => format!(
+            "4. When the new cluster works, destroy the old key shares in {old} and in all backups. They stay valid\n   until at \
+             least {needed} operators of the old cluster have destroyed theirs."
+        ),
+    });
+}
+
+/// Keeps the service from starting the old node after a restart of the computer. Next to the new one, it would
+/// sign for the same validators. Its owner can start it. A node with several clusters continues without this one.
+fn retire(old: &Path) {
+    if node_above(old).is_none() {
+        hearth_monitor::lifetime::record_export(old);
+    }
+}
+
+/// Step that starts the changed cluster. A node with the old one in `clusters/` needs the new one there, too.
+fn how_to_start(old: &Path, new: &Path) -> String {
+    let Some(node) = node_above(old) else {
+        return format!("Start the new node: hearth run --data-dir {}", output::argument(new));
+    };
+    format!(
+        "Move {} out of {}, and {} into {}. Then start the node.",
+        old.display(),
+        node.display(),
+        new.display(),
+        node.join(CLUSTERS).display()
+    )
+}
+
+/// Command that backs up the changed cluster after the step that starts it. Without the folder, it would back up
+/// the old key shares.
+fn how_to_back_up(old: &Path, new: &Path) -> String {
+    let folder = match (node_above(old), new.file_name()) {
+        (Some(node), Some(name)) => node.join(CLUSTERS).join(name),
+        _ => new.to_owned(),
+    };
+    format!("hearth backup create FILE --data-dir {}", output::argument(&folder))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_owner_starts_the_old_node_again() {
+        let old = tempfile::tempdir().unwrap();
+        retire(old.path());
+        assert_eq!(
+            hearth_monitor::lifetime::stop_reason(old.path()),
+            Some(hearth_monitor::lifetime::StopReason::Export)
+        );
+    }
+
+    #[test]
+    fn changed_cluster_of_the_app_starts_with_its_node() {
+        let node = Path::new("/maya/hearth");
+        let new = Path::new("distributed_validator");
+        let alone = how_to_start(node, new);
+        assert_eq!(alone, "Start the new node: hearth run --data-dir distributed_validator");
+        let of_the_app = how_to_start(&node.join("clusters/family"), new);
+        assert!(of_the_app.contains("distributed_validator into") && !of_the_app.contains("hearth run"));
+    }
+
+    #[test]
+    fn backup_after_a_change_has_the_new_key_shares() {
+        let node = Path::new("/maya/hearth");
+        let new = Path::new("distributed_validator");
+        let alone = how_to_back_up(node, new);
+        assert_eq!(alone, "hearth backup create FILE --data-dir distributed_validator");
+        let of_the_app = how_to_back_up(&node.join("clusters/family"), new);
+        let folder = Path::new(of_the_app.rsplit(' ').next().unwrap());
+        assert!(folder.ends_with("hearth/clusters/distributed_validator"), "{of_the_app}");
+    }
+}

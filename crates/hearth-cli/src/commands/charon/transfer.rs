@@ -1,0 +1,205 @@
+//! `hearth charon import` and `hearth charon export`.
+
+use std::io::{BufRead, IsTerminal, Write};
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::{Args, Subcommand};
+use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
+use hearth_home::folder::home_of;
+use hearth_home::{LeftBehind, NodePart, channels_file, clock};
+use hearth_node::RunError;
+use hearth_settings::obol_relays::relay_learns;
+
+use crate::data_folder::{cluster_folder, imported_folder};
+use crate::given::path;
+use crate::installation::{installation, warn_after_sudo};
+use crate::output;
+use crate::progress::work;
+use crate::verify_options::VerifyArguments;
+
+/// Subcommands of `hearth import`.
+#[derive(Subcommand)]
+pub(crate) enum ImportCommand {
+    /// Create a data folder from Charon's .charon folder, which does not change.
+    ///
+    /// Every hash, signature, key share and deposit is checked. The passwords of the key shares are
+    /// encrypted for this computer.
+    Charon(Box<ImportArguments>),
+}
+
+/// Subcommands of `hearth export`.
+#[derive(Subcommand)]
+pub(crate) enum ExportCommand {
+    /// Create a .charon folder for Charon, with the passwords of the key shares in plain text.
+    Charon(Box<ExportArguments>),
+}
+
+/// Options of `hearth charon import`.
+#[derive(Args)]
+pub(crate) struct ImportArguments {
+    /// Charon's .charon folder.
+    #[arg(value_parser = path())]
+    folder: PathBuf,
+    /// New data folder, absent or empty. Or that of an earlier import, if its key shares no longer open.
+    #[arg(long, default_value = "hearth", value_name = "DIR", value_parser = path())]
+    data_dir: PathBuf,
+    /// Signing history of the validator client that ran with Charon.
+    ///
+    /// A slashing protection file (EIP-3076), a folder with such files, or the database of Lighthouse, Nimbus or Teku.
+    /// Repeat the option for several.
+    #[arg(long, value_name = "PATH", value_parser = path())]
+    slashing_protection: Vec<PathBuf>,
+    /// Beacon node with which that history is compared, such as http://127.0.0.1:5052.
+    #[arg(long, value_name = "URL")]
+    beacon_node: Vec<String>,
+    /// Cluster lock from before the operators changed, if the slashing protection file is from that time.
+    #[arg(long, num_args = 1.., value_name = "FILE", value_parser = path(), requires = "slashing_protection")]
+    earlier_lock: Vec<PathBuf>,
+    #[command(flatten)]
+    verify: VerifyArguments,
+}
+
+/// Options of `hearth charon export`.
+#[derive(Args)]
+pub(crate) struct ExportArguments {
+    /// New .charon folder, absent or empty.
+    #[arg(value_parser = path())]
+    folder: PathBuf,
+    /// Data folder of the node, which must not be running. Default: hearth, or that of the app if there is none here
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
+    /// Do not ask before writing passwords in plain text.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    verify: VerifyArguments,
+}
+
+pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
+    let ImportCommand::Charon(arguments) = command;
+    let ImportArguments { folder, data_dir, slashing_protection, beacon_node, earlier_lock, verify } =
+        *arguments;
+    warn_after_sudo(&data_dir);
+    let verify = verify.for_foreign(&folder);
+    let installation = installation();
+    let history = ClientHistory { paths: &slashing_protection, earlier_locks: &earlier_lock };
+    let imported = work("Opening the key shares", |progress| {
+        import_charon(&folder, &data_dir, Some(history), &verify, &installation, progress)
+            .map_err(anyhow::Error::from)
+    })??;
+    let Imported {
+        name,
+        operator,
+        operators,
+        validators,
+        histories,
+        mut coverage,
+        mut warnings,
+        lock_hash,
+        is_resealed,
+    } = imported;
+    if let Some(coverage) = &mut coverage {
+        tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?
+            .block_on(coverage.ask_at(&beacon_node));
+        warnings.extend(coverage.warning(clock::now()));
+    }
+    let protection = coverage.map(|coverage| coverage.summary(clock::now()));
+    if is_resealed {
+        output::line(format!(
+            "The key shares in {} open on this computer again. Its settings are unchanged, and its signing history {}.",
+            data_dir.display(),
+            if histories.is_some() { "has the imported one too" } else { "is too" }
+        ));
+        protection.into_iter().for_each(output::line);
+        output::warnings(&warnings);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let named = if name.is_empty() { String::new() } else { format!(" \"{}\"", output::plain(&name)) };
+    output::line(format!(
+        "This computer is now {operator} of {operators} in the cluster{named}, with {}.\n\n  {}\n  lock hash {lock_hash}\n",
+        output::counted(validators, "validator"),
+        data_dir.display()
+    ));
+    output::line(match histories {
+        Some(known) => format!("Imported the signing history of {}.", output::counted(known, "validator")),
+        None => "No slashing protection file was given (--slashing-protection FILE). Before the first start, make \
+                 sure that\nthe old validator client has been stopped for at least two finalized epochs, about 13 minutes."
+            .to_owned(),
+    });
+    protection.into_iter().for_each(output::line);
+    output::line(hearth_text::text!("leftBehind.charon"));
+    output::warnings(&warnings);
+    output::line(format!(
+        "\nThe passwords of the key shares are encrypted for this computer, with a key in {}.\nIn a container, that folder needs a volume too (HEARTH_STATE_DIR). Keep {} as a backup in\na safe place. \
+         Never run Charon on it while Hearth runs, because two signers with one key share can get the validators slashed.\n\n  \
+         hearth run --data-dir {} --beacon-node URL --obol-relays\n\n\
+         Operators with Charon meet through the public relays of Obol. {}\n\
+         If yours use another way, replace --obol-relays by --relay ADDRESS, or by --p2p-tcp-address IP:PORT --peer NUMBER=IP:PORT …",
+        installation.folder().display(),
+        folder.display(),
+        output::argument(&data_dir),
+        relay_learns()
+    ));
+    Ok(ExitCode::SUCCESS)
+}
+
+pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
+    let ExportCommand::Charon(arguments) = command;
+    let ExportArguments { folder, data_dir, yes, verify } = *arguments;
+    let data_dir = cluster_folder(imported_folder(data_dir.as_deref()))?;
+    let verify = verify.for_own(&data_dir)?;
+    let installation = installation();
+    hearth_monitor::lifetime::check_export(&data_dir).map_err(RunError::Unreadable)?;
+    if !yes {
+        confirm(&format!(
+            "{} will have your key shares and their passwords in plain text. Anyone who can read it can sign in your place.\n\
+             Never start Charon on it while Hearth runs, because two signers with one key share can get the validators slashed.",
+            folder.display()
+        ))?;
+    }
+    let exported = work("Opening the key shares", |progress| {
+        export_charon(&data_dir, &folder, &verify, &installation, progress).map_err(anyhow::Error::from)
+    })??;
+    let Exported { lock_hash, operator, validators, history, warnings } = exported;
+    // Opening the app must not start a second signer.
+    hearth_monitor::lifetime::record_export(&data_dir);
+    output::line(format!(
+        "Created the .charon folder {} for {operator}, with {}.\n  lock hash {lock_hash}\n",
+        folder.display(),
+        output::counted(validators, "validator")
+    ));
+    output::line(match history {
+        Some(history) => format!(
+            "Import {} into the validator client that gets these key shares, before you start it.\n\
+             It has Hearth's signing history, until Hearth signs again.\n\
+             It names this operator's key shares, so it protects no full key. For full keys, `hearth keys combine` writes another file.",
+            history.display()
+        ),
+        None => {
+            "No message was signed with this data folder, so there is no slashing protection file.".to_owned()
+        }
+    });
+    let home = home_of(&data_dir);
+    let channels = channels_file::exists(home).then_some(NodePart::Channels);
+    let left_behind = LeftBehind::in_node(home, Some(&data_dir)).with([NodePart::Settings]).with(channels);
+    output::line(format!("\n{}", left_behind.sentences().join("\n")));
+    output::warnings(&warnings);
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Asks for confirmation.
+pub(crate) fn confirm(consequence: &str) -> anyhow::Result<()> {
+    if !std::io::stdin().is_terminal() {
+        bail!("{consequence}\nThere is no terminal for the confirmation. To confirm, add --yes");
+    }
+    output::stderr_line(consequence);
+    let mut prompt = std::io::stderr();
+    let _unseen = write!(prompt, "\nType yes to continue: ").and_then(|()| prompt.flush());
+    let mut answer = String::new();
+    std::io::stdin().lock().read_line(&mut answer)?;
+    if answer.trim().eq_ignore_ascii_case("yes") { Ok(()) } else { bail!("stopped; nothing was written") }
+}

@@ -1,0 +1,457 @@
+//! `hearth clients`.
+
+mod ending;
+mod text;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::{Args, Subcommand, ValueEnum};
+use hearth_api::alerts::Severity;
+use hearth_api::client::Client;
+use hearth_api::clients::{
+    ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder, ClientsStage, ClientsTopic,
+    ClientsView,
+};
+use hearth_api::commands::StatusRequest;
+use hearth_api::error::ErrorCode;
+use hearth_clients::{Lifetime, client_log, keep, offer_without_node, supervise};
+use hearth_cluster::VerifyOptions;
+use hearth_home::folder::{LOCK, cluster_folders};
+
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::given::path;
+use crate::output;
+use crate::commands::internal::signer::signer_program;
+pub(crate) use text::progress;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const NONE: &str =
+    "Hearth runs no Ethereum clients for this node. To see which it would install: hearth clients suggest";
+const REMOVED: &str = "The clients are removed.";
+
+/// Options of `hearth clients`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Show the pair of clients that suits this computer and your cluster, and what it needs.
+    ///
+    /// This also works without a running node.
+    Suggest(Options),
+    /// Download and start that pair. The node then uses it as its beacon node.
+    ///
+    /// The command shows the progress until the clients follow the chain, which takes hours. The node does the work,
+    /// so you can interrupt the command.
+    Install {
+        #[command(flatten)]
+        options: Options,
+        /// Install in spite of little memory, a spinning disk, or a cluster of another network.
+        #[arg(long)]
+        anyway: bool,
+        /// End the command as soon as the node has begun.
+        #[arg(long)]
+        no_wait: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Start the clients after a stop, or repeat a failed download or test start.
+    Start,
+    /// Stop the clients until you start them again. This also works without a running node.
+    ///
+    /// The command ends when they have saved their data, which can take five minutes for each.
+    Stop(Consent),
+    /// Show the latest lines that the clients have printed.
+    Logs {
+        /// Only this client.
+        layer: Option<Layer>,
+        /// Number of lines of each client.
+        #[arg(long, short = 'n', default_value_t = 40, value_name = "NUMBER")]
+        lines: u16,
+    },
+    /// Look for new versions, and approve them. The node installs them in turn with the other operators.
+    Update {
+        /// Install them at once, also one that has failed before.
+        #[arg(long)]
+        now: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Replace a client by another one, by another version, or by a download of yours.
+    ///
+    /// Another execution client syncs from the start, which takes hours.
+    Switch {
+        /// Name of the new client, such as nimbus, or nimbus@26.9.0 for that version.
+        #[arg(required_unless_present = "programs")]
+        client: Option<String>,
+        /// Your own download of it. If it runs on Java, also name that download.
+        #[arg(long = "program", value_name = "PATH", value_parser = path())]
+        programs: Vec<PathBuf>,
+        /// Also delete its data, which an older version may not read.
+        #[arg(long)]
+        resync: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Add an option to the command line of a client, or drop one.
+    ///
+    /// Example for MEV-Boost with Prysm: hearth clients options consensus --add --http-mev-relay=ADDRESS
+    #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
+    Options {
+        /// The client. If a replacement waits for it, that gets the options.
+        layer: Layer,
+        /// Option with its dashes, and with = before its value. It replaces one with the same name.
+        #[arg(long, value_name = "OPTION", allow_hyphen_values = true, group = "change")]
+        add: Vec<String>,
+        /// Name of an option to leave out, with its dashes.
+        #[arg(long, value_name = "OPTION", allow_hyphen_values = true, group = "change")]
+        drop: Vec<String>,
+        /// Undo all your earlier changes.
+        #[arg(long, group = "change")]
+        reset: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Start a new program although its help does not list all of its options.
+    Proceed {
+        /// The client.
+        layer: Layer,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Keep a client as it is, and cancel the update or the switch that waits.
+    Cancel {
+        /// The client.
+        layer: Layer,
+    },
+    /// Delete the data of a client, and sync again. This mends a damaged database.
+    Resync {
+        /// The client.
+        layer: Layer,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Stop the clients, and delete their programs and data. Your key shares stay.
+    ///
+    /// This also works without a running node.
+    Remove(Consent),
+    /// Keep the clients running until SIGTERM stops them. For service managers.
+    ///
+    /// The node starts this by itself. If the node is a service, run this as a second one, so that the clients survive
+    /// its restarts.
+    Run {
+        /// End when no client should run. For hearth run.
+        #[arg(long, hide = true)]
+        while_needed: bool,
+    },
+    /// Run one client. For hearth clients run.
+    #[command(hide = true)]
+    Keep,
+}
+
+#[derive(Args)]
+struct Options {
+    /// Network, such as hoodi or mainnet. Default: that of your cluster, or hoodi
+    #[arg(long, value_name = "NAME")]
+    network: Option<String>,
+    /// Folder for the databases, on a fast SSD. Default: the data folder's name with -clients
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    folder: Option<PathBuf>,
+    /// Clients that you want, such as geth,nimbus, or geth@1.17.5 for that version. Hearth chooses the rest.
+    #[arg(long = "client", value_name = "NAME", value_delimiter = ',')]
+    clients: Vec<String>,
+    /// Your own download of a client, or of Java, unpacked and with its usual name. Hearth does not update it.
+    #[arg(long = "program", value_name = "PATH", value_parser = path())]
+    programs: Vec<PathBuf>,
+    /// Your number in a planned cluster. Each number gets other clients. Default: that of your seat, or 1
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..))]
+    seat: Option<u8>,
+    /// Choose an execution client with all logs of the chain, for SSV Network. Default: if your node uses it
+    #[arg(long)]
+    for_ssv: bool,
+}
+
+#[derive(Args)]
+struct Consent {
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    yes: bool,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Layer {
+    /// The execution client, such as Geth.
+    Execution,
+    /// The consensus client, such as Prysm.
+    Consensus,
+}
+
+impl From<Layer> for ClientLayer {
+    fn from(layer: Layer) -> Self {
+        match layer {
+            Layer::Execution => Self::Execution,
+            Layer::Consensus => Self::Consensus,
+        }
+    }
+}
+
+/// Path as the node needs it, which has another working folder.
+fn absolute(path: &Path) -> anyhow::Result<String> {
+    let whole = std::path::absolute(path).with_context(|| path.display().to_string())?;
+    whole
+        .to_str()
+        .map(str::to_owned)
+        .with_context(|| format!("the name of {} is no Unicode text", path.display()))
+}
+
+fn all_absolute(paths: &[PathBuf]) -> anyhow::Result<Vec<String>> {
+    paths.iter().map(|path| absolute(path)).collect()
+}
+
+impl Options {
+    fn for_node(&self) -> anyhow::Result<ClientsOptions> {
+        Ok(ClientsOptions {
+            network: self.network.clone(),
+            folder: self.folder.as_deref().map(absolute).transpose()?,
+            clients: self.clients.clone(),
+            programs: all_absolute(&self.programs)?,
+            seat: self.seat,
+            for_ssv: self.for_ssv.then_some(true),
+        })
+    }
+}
+
+impl Consent {
+    /// Shows the effects, and asks if there are any.
+    fn is_given(&self, effects: &[String]) -> bool {
+        effects.iter().for_each(output::stderr_line);
+        let is_given = self.yes || effects.is_empty() || agreed("Type yes to continue:", "yes");
+        if !is_given {
+            output::stderr_line("Nothing was changed.");
+        }
+        is_given
+    }
+}
+
+pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<ExitCode> {
+    let (order, consent) = match command {
+        None => return asking(async { Ok(show(view(&mut node.connect().await?).await?.as_ref(), node)) }),
+        Some(Command::Keep) => return Ok(keep().map(|()| ExitCode::SUCCESS)?),
+        Some(Command::Run { while_needed }) => {
+            let folder = node.folder();
+            let lifetime = if *while_needed { Lifetime::WhileNeeded } else { Lifetime::Service };
+            supervise(&folder, &signer_program(), lifetime)
+                .with_context(|| format!("cannot use {}", folder.display()))?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        Some(Command::Logs { layer, lines }) => return logs(*layer, *lines, node),
+        Some(Command::Suggest(options)) => return asking(suggest(options.for_node()?, node)),
+        Some(Command::Install { options, anyway, no_wait, consent }) => {
+            return asking(install(options.for_node()?, *anyway, !no_wait, consent, node));
+        }
+        Some(Command::Start) => (ClientsOrder::Start, &Consent { yes: true }),
+        Some(Command::Stop(consent)) => (ClientsOrder::Stop, consent),
+        Some(Command::Update { now, consent }) => (ClientsOrder::Update { now: *now }, consent),
+        Some(Command::Switch { client, programs, resync, consent }) => (
+            ClientsOrder::Switch {
+                client: client.clone(),
+                programs: all_absolute(programs)?,
+                resync: resync.then_some(true),
+            },
+            consent,
+        ),
+        Some(Command::Options { layer, add, drop, reset, consent }) => {
+            let layer = (*layer).into();
+            (ClientsOrder::Options { layer, add: add.clone(), drop: drop.clone(), reset: *reset }, consent)
+        }
+        Some(Command::Proceed { layer, consent }) => {
+            (ClientsOrder::Proceed { layer: (*layer).into() }, consent)
+        }
+        Some(Command::Cancel { layer }) => {
+            (ClientsOrder::Cancel { layer: (*layer).into() }, &Consent { yes: true })
+        }
+        Some(Command::Resync { layer, consent }) => (ClientsOrder::Resync { layer: (*layer).into() }, consent),
+        Some(Command::Remove(consent)) => (ClientsOrder::Remove, consent),
+    };
+    asking(change(order, consent, node))
+}
+
+async fn view(client: &mut Client) -> anyhow::Result<Option<ClientsView>> {
+    Ok(client.status(StatusRequest {}).await?.node.clients)
+}
+
+fn show(view: Option<&ClientsView>, node: &NodeArguments) -> ExitCode {
+    if node.json {
+        print_json(&view);
+    } else {
+        output::line(view.map_or_else(|| NONE.to_owned(), text::state));
+    }
+    ExitCode::SUCCESS
+}
+
+fn logs(layer: Option<Layer>, lines: u16, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let layers = layer.map_or_else(|| ClientLayer::ALL.to_vec(), |layer| vec![layer.into()]);
+    let read = |layer: &ClientLayer| Some((*layer, client_log(&node.folder(), *layer, lines.into())?));
+    let logs: std::collections::BTreeMap<_, _> =
+        layers.iter().map(read).collect::<Option<_>>().context(NONE)?;
+    if node.json {
+        print_json(&logs);
+        return Ok(ExitCode::SUCCESS);
+    }
+    for (layer, lines) in logs {
+        if layers.len() > 1 {
+            output::line(format!("== {} ==", text::job(layer)));
+        }
+        lines.iter().for_each(output::line);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn suggest(options: ClientsOptions, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let offer = match node.connect().await {
+        Ok(mut client) => client.suggest_clients(options).await?,
+        Err(error) if error.code == ErrorCode::NotRunning => {
+            suggest_without_node(options, &node.folder()).await?
+        }
+        Err(error) => return Err(error.into()),
+    };
+    if node.json {
+        print_json(&offer);
+    } else {
+        output::line(text::offer(&offer));
+        text::against(&offer).iter().for_each(output::line);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Offer for a node that does not run. Of its first cluster, only the network is known.
+async fn suggest_without_node(mut options: ClientsOptions, folder: &Path) -> anyhow::Result<ClientsOffer> {
+    let clusters = cluster_folders(folder).unwrap_or_default();
+    if let Some(cluster) = clusters.first() {
+        output::stderr_line("The node does not run, so this ignores your seat and the clients of the others.");
+        let facts = hearth_cluster::show(&cluster.join(LOCK), &VerifyOptions::default());
+        options.network = options.network.or_else(|| facts.ok()?.network);
+    }
+    let folder = std::path::absolute(folder).with_context(|| folder.display().to_string())?;
+    Ok(offer_without_node(&folder, options).await?)
+}
+
+async fn install(
+    options: ClientsOptions,
+    anyway: bool,
+    waits: bool,
+    consent: &Consent,
+    node: &NodeArguments,
+) -> anyhow::Result<ExitCode> {
+    let mut client = node.connect().await?;
+    if view(&mut client).await?.is_none() {
+        let offer = client.suggest_clients(options.clone()).await?;
+        if !offer.obstacles.is_empty() || !(anyway || offer.doubts.is_empty()) {
+            std::iter::once(text::offer(&offer)).chain(text::against(&offer)).for_each(output::stderr_line);
+            return Ok(ExitCode::FAILURE);
+        }
+        if !consent.is_given(&[text::offer(&offer)]) {
+            return Ok(ExitCode::FAILURE);
+        }
+        // The pair that was shown, whatever has changed since.
+        let clients = offer.clients.into_iter().map(|client| client.name).chain(options.clients).collect();
+        let order = ClientsOrder::Install {
+            options: ClientsOptions { clients, network: Some(offer.network), ..options },
+            anyway,
+        };
+        let begun = client
+            .change_clients(ChangeClientsRequest { order, confirmed: true, files: offer.files })
+            .await?
+            .clients;
+        if !waits {
+            return Ok(show(begun.as_ref(), node));
+        }
+        output::stderr_line(format!(
+            "\nThe node continues if you end this command. To look again: {}",
+            node.command("hearth clients")
+        ));
+        let mut printed = String::new();
+        let is_over = |view: &ClientsView| {
+            let line = text::progress(view);
+            if line != printed {
+                output::stderr_line(&line);
+                printed = line;
+            }
+            // An open folder delays nothing, and the offer has named it.
+            let mut problems = view.problems.iter().filter(|it| it.topic != ClientsTopic::Folder);
+            view.stage == ClientsStage::Ready || problems.any(|it| it.severity > Severity::Info)
+        };
+        let last = wait(&mut client, is_over).await?;
+        show(last.as_ref(), node);
+        return Ok(if last.is_some_and(|view| view.stage == ClientsStage::Ready) {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
+        });
+    }
+    let order = ClientsOrder::Install { options, anyway };
+    Ok(show(
+        client
+            .change_clients(ChangeClientsRequest { order, confirmed: false, files: None })
+            .await?
+            .clients
+            .as_ref(),
+        node,
+    ))
+}
+
+/// Waits for a state. `None`: the clients are removed.
+async fn wait(
+    client: &mut Client,
+    mut is_over: impl FnMut(&ClientsView) -> bool,
+) -> anyhow::Result<Option<ClientsView>> {
+    loop {
+        // The view follows a decision a moment later.
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let view = view(client).await?;
+        if view.as_ref().is_none_or(&mut is_over) {
+            return Ok(view);
+        }
+    }
+}
+
+async fn change(order: ClientsOrder, consent: &Consent, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let ends = matches!(order, ClientsOrder::Stop | ClientsOrder::Remove);
+    let client = if ends { ending::node_if_any(node).await? } else { Some(node.connect().await?) };
+    let Some(mut client) = client else { return ending::without_node(&order, consent, node).await };
+    let request = |confirmed, files| ChangeClientsRequest { order: order.clone(), confirmed, files };
+    let checked = client.change_clients(request(false, None)).await?;
+    if !consent.is_given(&checked.effects) {
+        return Ok(ExitCode::FAILURE);
+    }
+    let has_only_looked = matches!(order, ClientsOrder::Update { .. }) && checked.effects.is_empty();
+    let view = if has_only_looked {
+        checked.clients
+    } else {
+        client.change_clients(request(true, checked.files)).await?.clients
+    };
+    let view = if ends { ending::with_node(&mut client, &order, node).await? } else { view };
+    match (&order, &view) {
+        (ClientsOrder::Remove, None) if !node.json => output::line(REMOVED),
+        (ClientsOrder::Update { .. }, Some(view))
+            if !node.json && has_only_looked && view.updates.is_empty() && view.problems.is_empty() =>
+        {
+            output::line("Hearth has found no new version.");
+            if view.clients.iter().any(|client| client.version.is_none()) {
+                output::line("It does not update your own downloads. To let it: hearth clients switch NAME");
+            }
+        }
+        _ => drop(show(view.as_ref(), node)),
+    }
+    Ok(if order == ClientsOrder::Remove && view.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+}

@@ -1,0 +1,189 @@
+//! Waits until the clients have stopped or are removed, with a node or without one.
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, bail};
+use hearth_api::client::Client;
+use hearth_api::clients::{ClientsOrder, ClientsView};
+use hearth_api::error::ErrorCode;
+use hearth_clients::{LONGEST_STOP, clients_folder, remove_without_node, stop_without_node};
+use hearth_home::folder::{DataFolder, FolderError};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::words::span;
+use super::{Consent, NONE, NodeArguments, POLL_INTERVAL, view};
+use crate::output;
+
+/// Time after which an unchanged line of progress is repeated.
+const REMINDER: Duration = Duration::from_secs(30);
+/// Time in which a node that holds its folder responds or ends.
+const NODE_TIME: Duration = Duration::from_secs(60);
+
+/// Connects with the node. `None`: it does not run. Waits for one that is starting or ending.
+pub(super) async fn node_if_any(node: &NodeArguments) -> anyhow::Result<Option<Client>> {
+    let began = Instant::now();
+    loop {
+        match node.connect().await {
+            Err(error) if error.code == ErrorCode::NotRunning => {}
+            connected => return Ok(Some(connected?)),
+        }
+        match DataFolder::open(&node.folder()) {
+            Err(FolderError::InUse(_)) if began.elapsed() < NODE_TIME => sleep(POLL_INTERVAL).await,
+            opened => return Ok(opened.map(|_| None)?),
+        }
+    }
+}
+
+/// Waits for the end of a stop or a removal that the node has accepted. Returns the last state.
+pub(super) async fn with_node(
+    client: &mut Client,
+    order: &ClientsOrder,
+    node: &NodeArguments,
+) -> anyhow::Result<Option<ClientsView>> {
+    let is_removal = *order == ClientsOrder::Remove;
+    let mut last = None;
+    let awaited = async || {
+        last = view(client).await?;
+        Ok(last.as_ref().and_then(|view| awaited_in(view, is_removal)))
+    };
+    let remedy = format!("The node keeps trying. To see the state: {}", node.command("hearth clients"));
+    wait(awaited, output::stderr_line, &remedy).await?;
+    Ok(last)
+}
+
+/// Event that the command waits for. `None`: the order is done, or has a problem.
+fn awaited_in(view: &ClientsView, is_removal: bool) -> Option<String> {
+    let running = Vec::from_iter(view.clients.iter().filter(|it| it.running).map(|it| it.name.as_str()));
+    match running[..] {
+        _ if is_removal && !view.problems.is_empty() => None,
+        [] => is_removal.then(|| "the deletion of the files".to_owned()),
+        _ => Some(format!("{} to stop", running.join(" and "))),
+    }
+}
+
+/// Stops or removes the clients of a node that does not run.
+pub(super) async fn without_node(
+    order: &ClientsOrder,
+    consent: &Consent,
+    node: &NodeArguments,
+) -> anyhow::Result<ExitCode> {
+    let folder = node.folder();
+    let is_removal = *order == ClientsOrder::Remove;
+    let data = clients_folder(&folder)?.context(NONE)?;
+    let data = output::plain(&data.display().to_string());
+    let effect =
+        format!("This deletes the programs, and the databases in {data}. A new sync takes hours or days.");
+    if is_removal && !consent.is_given(&[effect]) {
+        return Ok(ExitCode::FAILURE);
+    }
+    let have_ended = locked(&folder, stop_without_node)?.context(NONE)?;
+    let awaited = async || Ok((!have_ended()).then(|| "the clients to stop".to_owned()));
+    let logs = node.command("hearth clients logs");
+    let remedy =
+        format!("Nothing was deleted. Restart the computer, and try again. For their last lines: {logs}");
+    wait(awaited, output::stderr_line, &remedy).await?;
+    if !is_removal {
+        output::stderr_line(format!(
+            "The clients are stopped, and their data stays in {data}.\n\
+             To start them, run the node and then: hearth clients start"
+        ));
+        return Ok(ExitCode::SUCCESS);
+    }
+    output::stderr_line("Deleting the files.");
+    locked(&folder, remove_without_node)?;
+    output::line(if node.json { "null" } else { super::REMOVED });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Keeps a node from starting during this work.
+fn locked<'a, T>(folder: &'a Path, work: impl FnOnce(&'a Path) -> std::io::Result<T>) -> anyhow::Result<T> {
+    let _locked = DataFolder::open(folder)?;
+    Ok(work(folder)?)
+}
+
+/// Shows the event that `awaited` names until there is none.
+///
+/// Errors: the supervisor would have killed both clients by now.
+async fn wait(
+    mut awaited: impl AsyncFnMut() -> anyhow::Result<Option<String>>,
+    mut show: impl FnMut(String),
+    remedy: &str,
+) -> anyhow::Result<()> {
+    let seconds = |time: Duration| span(time.as_secs().saturating_mul(1_000));
+    let began = Instant::now();
+    let limit = seconds(LONGEST_STOP);
+    let mut event = "an answer of the node".to_owned();
+    let mut shown = began;
+    let polling = async {
+        loop {
+            // The view follows a decision a moment later.
+            sleep(POLL_INTERVAL).await;
+            let Some(next) = awaited().await? else { return Ok(()) };
+            if next != event || shown.elapsed() >= REMINDER {
+                show(format!("Waiting for {next}: {} of at most {limit}.", seconds(began.elapsed())));
+                event = next;
+                shown = Instant::now();
+            }
+        }
+    };
+    match timeout(LONGEST_STOP, polling).await {
+        Ok(outcome) => outcome,
+        Err(_) => bail!("gave up waiting for {event} after {limit}. {remedy}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::clients::{ClientLayer, ClientView};
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn wait_shows_progress_and_ends_after_the_limit_of_the_supervisor() {
+        let began = Instant::now();
+        let mut lines = Vec::new();
+        let awaited = async || {
+            let names = if began.elapsed().as_secs() < 10 { "Geth and Prysm" } else { "Geth" };
+            Ok(Some(format!("{names} to stop")))
+        };
+        let error = wait(awaited, |line| lines.push(line), "Look.").await.unwrap_err();
+        assert_eq!(error.to_string(), "gave up waiting for Geth to stop after 11 min 20 s. Look.");
+        let expected = ["Geth and Prysm to stop: 1 s", "Geth to stop: 10 s", "Geth to stop: 40 s"];
+        assert_eq!(lines[..3], expected.map(|line| format!("Waiting for {line} of at most 11 min 20 s.")));
+
+        let frozen = wait(async || std::future::pending().await, drop, "").await.unwrap_err();
+        assert!(frozen.to_string().contains("an answer of the node"), "{frozen}");
+    }
+
+    #[test]
+    fn stop_waits_for_running_clients_and_a_removal_also_for_the_files() {
+        let view = |running| {
+            let geth = ClientView {
+                name: "Geth".into(),
+                layer: ClientLayer::Execution,
+                version: None,
+                failed_version: None,
+                running,
+                peers: None,
+                alternatives: Vec::new(),
+                update: None,
+                replacement: None,
+                remedy: None,
+                added_options: Vec::new(),
+                replaced_options: Vec::new(),
+                dropped_options: Vec::new(),
+            };
+            ClientsView { clients: vec![geth], ..ClientsView::default() }
+        };
+        for (running, is_removal, expected) in [
+            (true, false, Some("Geth to stop")),
+            (true, true, Some("Geth to stop")),
+            (false, false, None),
+            (false, true, Some("the deletion of the files")),
+        ] {
+            assert_eq!(awaited_in(&view(running), is_removal).as_deref(), expected);
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! Offers and the state of the clients as text.
+
+use hearth_api::alerts::Severity;
+use hearth_api::clients::{
+    ClientLayer, ClientRelease, ClientRemedy, ClientView, ClientsOffer, ClientsStage, ClientsView,
+};
+
+use crate::words::span;
+
+pub(super) const fn job(layer: ClientLayer) -> &'static str {
+    match layer {
+        ClientLayer::Execution => "execution client",
+        ClientLayer::Consensus => "consensus client",
+    }
+}
+
+fn row(name: &str, value: impl std::fmt::Display) -> String {
+    format!("  {name:18}{value}")
+}
+
+fn named(name: &str, version: Option<&str>) -> String {
+    format!("{name} {}", version.unwrap_or("(your download)"))
+}
+
+fn release(release: &ClientRelease) -> impl Iterator<Item = String> {
+    std::iter::once(&release.description).chain(&release.notes).map(|line| row("", line))
+}
+
+/// Commands for the decisions that a client waits for.
+fn decisions(client: &ClientView) -> Vec<String> {
+    let layer = job(client.layer).trim_end_matches(" client");
+    let name = client.name.to_lowercase();
+    let mut lines = match &client.remedy {
+        None => Vec::new(),
+        Some(ClientRemedy::Switch { client }) => {
+            vec![format!("To use {client} instead: hearth clients switch {}", client.to_lowercase())]
+        }
+        Some(ClientRemedy::GoBack { version }) => {
+            vec![format!("To go back and sync again: hearth clients switch {name}@{version} --resync")]
+        }
+        Some(ClientRemedy::Proceed) => vec![
+            format!("To start it anyway: hearth clients proceed {layer}"),
+            format!("To leave an option out: hearth clients options {layer} --drop OPTION"),
+        ],
+    };
+    lines.extend(
+        client
+            .replacement
+            .iter()
+            .map(|next| format!("To cancel the change to {next}: hearth clients cancel {layer}")),
+    );
+    lines
+}
+
+pub(super) fn offer(offer: &ClientsOffer) -> String {
+    let names = Vec::from_iter(offer.clients.iter().map(|client| client.name.as_str()));
+    let mut lines = vec![format!("{} for {}. {}\n", names.join(" and "), offer.network, offer.reason)];
+    for client in &offer.clients {
+        let name = if client.needs_program {
+            client.name.clone()
+        } else {
+            named(&client.name, client.version.as_deref())
+        };
+        lines.push(row(job(client.layer), format!("{name}, {}", client.license)));
+        lines.extend(client.release.iter().flat_map(release));
+    }
+    lines.push(row("folder", &offer.folder));
+    lines.push(row("space", format!("{} GiB needed, {} GiB free", offer.needed_gib, offer.free_gib)));
+    lines.extend(
+        (offer.download_mib > 0).then(|| row("programs", format!("{} MiB to download", offer.download_mib))),
+    );
+    lines.push(row("time", format!("about {} h, or days with a slow disk or connection\n", offer.hours)));
+    let terms = offer.clients.iter().filter_map(|client| Some((&client.name, client.terms.as_ref()?)));
+    lines
+        .extend(terms.map(|(name, url)| format!("The installation accepts the terms of use of {name}: {url}")));
+    lines.extend(offer.notes.iter().cloned());
+    lines.extend(offer.warning.iter().map(|warning| format!("\nWarning: {warning}")));
+    lines.join("\n")
+}
+
+/// Reasons against an offer.
+pub(super) fn against(offer: &ClientsOffer) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (title, reasons) in
+        [("This cannot be installed:", &offer.obstacles), ("This needs --anyway:", &offer.doubts)]
+    {
+        lines.extend((!reasons.is_empty()).then(|| format!("\n{title}")));
+        lines.extend(reasons.iter().map(|reason| format!("  {reason}")));
+    }
+    if offer.clients.iter().any(|client| client.needs_program) {
+        lines.push("\nYou can also download a client yourself, and name it with --program PATH.".into());
+    }
+    lines
+}
+
+/// The state in one line.
+pub(in crate::node) fn progress(view: &ClientsView) -> String {
+    let steps = [ClientsStage::Download, ClientsStage::Checkpoint, ClientsStage::CatchingUp];
+    let step = steps.iter().position(|stage| *stage == view.stage).map(|at| format!("Step {} of 4: ", at + 1));
+    let percent = view.percent.map(|percent| format!(" About {percent} % done."));
+    let left = view.left_ms.map(|ms| format!(" About {} left.", span(ms)));
+    [step, Some(view.sentence.clone()), percent, left].into_iter().flatten().collect()
+}
+
+pub(super) fn state(view: &ClientsView) -> String {
+    let mut lines = vec![progress(view)];
+    let problems = view.problems.iter().filter(|problem| problem.severity > Severity::Info);
+    lines.extend(problems.map(|problem| format!("Problem: {}", problem.reason)));
+    lines.push(String::new());
+    for client in &view.clients {
+        let state = match client.peers {
+            _ if !client.running => "not running".to_owned(),
+            Some(peers) => format!("running, {}", crate::output::counted(peers as usize, "peer")),
+            None => "running".to_owned(),
+        };
+        lines.push(row(
+            job(client.layer),
+            format!("{}, {state}", named(&client.name, client.version.as_deref())),
+        ));
+        let mut added = client.added_options.clone();
+        added.retain(|name| !client.replaced_options.contains(name));
+        for (word, options) in
+            [("with", &added), ("replaced", &client.replaced_options), ("without", &client.dropped_options)]
+        {
+            lines.extend((!options.is_empty()).then(|| row("", format!("{word} {}", options.join(" ")))));
+        }
+    }
+    lines.extend([
+        row("network", &view.network),
+        row("beacon API", &view.beacon_node),
+        row("folder", &view.folder),
+    ]);
+    let days = view.full_in_days.map(|days| format!(", enough for about {days} days")).unwrap_or_default();
+    lines.extend(view.free_gib.map(|free| row("disk", format!("{free} GiB free{days}"))));
+    lines.extend(view.updates.iter().map(|sentence| row("update", sentence)));
+    for (name, update) in view.clients.iter().filter_map(|it| Some((&it.name, it.update.as_ref()?))) {
+        lines.push(row("update", format!("{name} {} is available: hearth clients update", update.version)));
+        lines.extend(release(update));
+    }
+    let decisions = Vec::from_iter(view.clients.iter().flat_map(decisions));
+    lines.extend((!decisions.is_empty()).then(|| format!("\n{}", decisions.join("\n"))));
+    lines.join("\n")
+}

@@ -1,0 +1,97 @@
+//! `hearth cluster create --charon`: gives a seat to an operator who runs Charon.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, bail};
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::forks::GLOAS_EPOCHS;
+use hearth_api::forming::{AssignSeatRequest, Forming, FormingRequest};
+use hearth_cluster::DEFINITION;
+
+use crate::node::NodeArguments;
+use crate::output::print_json;
+use crate::output;
+
+/// Options for the seat of such an operator.
+#[derive(Args)]
+pub(crate) struct CharonArguments {
+    /// Print the message for an operator who takes this seat with Charon. It has the commands that they run.
+    #[arg(long, value_name = "SEAT", conflicts_with_all = ["cluster", "cancel", "split_keys_dir"])]
+    pub(crate) charon: Option<u8>,
+    /// Give that seat to the node record in their answer.
+    #[arg(long, value_name = "ENR", requires_all = ["charon", "operator_name"])]
+    enr: Option<String>,
+    /// Name of that operator.
+    #[arg(long, value_name = "NAME", requires = "enr")]
+    operator_name: Option<String>,
+    /// Their version of Charon.
+    #[arg(long, value_name = "VERSION", value_parser = ["1.10", "1.11"], default_value = "1.11", requires = "enr")]
+    charon_version: String,
+}
+
+impl CharonArguments {
+    pub(crate) async fn run(
+        &self,
+        seat: u8,
+        client: &mut Client,
+        node: &NodeArguments,
+    ) -> anyhow::Result<ExitCode> {
+        let reply = if let Some((record, nickname)) = self.enr.clone().zip(self.operator_name.clone()) {
+            let charon_1_10 = (self.charon_version == "1.10").then_some(true);
+            client
+                .name_seat(AssignSeatRequest { seat, record, nickname, address: String::new(), charon_1_10 })
+                .await?
+        } else {
+            client.forming(FormingRequest::default()).await?
+        };
+        let forming = reply.forming.context("no cluster is planned")?;
+        let chosen =
+            forming.seats.iter().find(|it| it.number == seat && (it.named || it.charon_message.is_some()));
+        let Some(chosen) = chosen else {
+            bail!("Charon needs a free seat in a cluster with new keys that you organize")
+        };
+
+        if GLOAS_EPOCHS.iter().any(|(network, _)| *network == forming.plan.network) {
+            output::stderr_line(
+                "Warning: Charon 1 stops working at the Gloas upgrade, which is scheduled or already active on this \
+                 network. Ask this operator to run Hearth instead.",
+            );
+        }
+        if node.json {
+            print_json(chosen);
+        } else if chosen.named {
+            messages(&forming).into_iter().for_each(output::line);
+            output::line(format!("Seat {seat} is assigned. To continue: {}", node.command("hearth cluster create")));
+        } else {
+            output::stderr_line("Send this message:\n");
+            output::line(chosen.charon_message.as_deref().map(plain_lines).unwrap_or_default());
+            let assign = format!(
+                "hearth cluster create --charon {seat} --enr ENR --operator-name NAME --charon-version VERSION"
+            );
+            output::stderr_line(format!("\nThen enter the answer: {}", node.command(&assign)));
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// Messages that accompany the definition, once all seats are taken.
+pub(crate) fn messages(forming: &Forming) -> Vec<String> {
+    let file = output::argument(&Path::new(&forming.folder).join(DEFINITION));
+    let mut messages = Vec::new();
+    for seat in forming.seats.iter().filter(|seat| seat.named) {
+        let Some(message) = &seat.charon_message else { continue };
+        let name = output::plain(&seat.nickname);
+        messages
+            .push(format!("\nSend {name} the file {file} with this message:\n\n{}\n", plain_lines(message)));
+    }
+    if !messages.is_empty() && forming.reach.needs_relay {
+        messages.push(crate::commands::doctor::reach::text(Some(&forming.reach)));
+    }
+    messages
+}
+
+fn plain_lines(text: &str) -> String {
+    Vec::from_iter(text.lines().map(output::plain)).join("\n")
+}

@@ -1,0 +1,342 @@
+//! `hearth cluster committee`: the checklist of a validator with professionals, and its steps.
+//!
+//! The node decides which step is due, and keeps all state. So each command can be interrupted.
+
+mod professionals;
+pub(crate) mod text;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context as _, bail, ensure};
+use clap::{Args, Subcommand};
+use hearth_api::client::Client;
+use hearth_api::committee::{Committee, CommitteeAction, CommitteeReply, CommitteeRequest};
+use hearth_api::setup::{SetupStepKind, SetupStepState};
+use hearth_api::wallet::WalletResult;
+use hearth_types::Network;
+
+use crate::commands::ssv::input::confirmed;
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::given::path;
+use crate::output;
+use crate::wallet::WalletArguments;
+
+/// Time between two requests while the node works.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+const NO_PLAN: &str =
+    "This node has no plan with professionals. To make one: hearth cluster plan me friend professional professional";
+
+/// Options of `hearth cluster committee`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+/// Subcommands in the order of the checklist.
+#[derive(Subcommand)]
+enum Command {
+    /// Confirm that you and your friend see the same words.
+    ///
+    /// Compare them in a call. Anyone who gets the link can take the seat, and only the words show who has it.
+    Words {
+        /// The words that the other person reads to you. Default: show yours, and ask
+        words: Vec<String>,
+    },
+    /// Name the account that registers and owns your operator.
+    ///
+    /// It needs ETH for the gas of two transactions. Use your own: this account decides whose validators your
+    /// computer runs.
+    Account {
+        /// Address of the account.
+        address: String,
+    },
+    /// Hand the transaction that is due to your wallet.
+    ///
+    /// In turn, these register your operator, admit the owner's account, and register the validators. The node tries
+    /// each one first. It sees the result on the chain, so you enter no number.
+    Send {
+        /// Days that the balance for the fees must last, when you register validators. Default: 180
+        #[arg(long)]
+        days: Option<u32>,
+        /// Do not ask for a confirmation.
+        #[arg(long)]
+        yes: bool,
+        #[command(flatten)]
+        wallet: WalletArguments,
+    },
+    /// Choose the professionals, or let Hearth suggest them.
+    ///
+    /// A suggestion avoids that one company, client, provider or country can stop the validator. It asks the servers
+    /// of the candidates, which see your IP address. You can choose again until the registration, but other
+    /// operators need new keys.
+    Choose(professionals::Arguments),
+    /// Confirm all operators, and create the keys with them.
+    ///
+    /// Your friends' nodes must be running, and answer by themselves. A failed key ceremony costs nothing.
+    Begin {
+        /// Do not ask to confirm numbers and accounts.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Copy the proofs of the key ceremony, and test the copy.
+    ///
+    /// Without them, you cannot replace an operator later.
+    Backup {
+        /// Existing folder, best on another disk.
+        #[arg(value_parser = path())]
+        folder: PathBuf,
+    },
+    /// Take a seat back from a friend, and get a new link for it.
+    Reopen {
+        /// Number of the seat.
+        seat: u8,
+        /// Do not ask before the keys of an earlier ceremony are dropped.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// End the plan, or leave it. Keys and registrations stay.
+    Cancel {
+        /// Do not ask for a confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut client = node.connect_for_setup().await?;
+        let reply = client.committee(CommitteeRequest::Refresh).await?;
+        let (Some(command), Some(committee)) = (command, &reply.committee) else {
+            show(&reply, node);
+            return Ok(if command.is_none() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+        };
+
+        let request = match command {
+            Command::Words { words } => compare(committee, words)?,
+            Command::Account { address } => CommitteeRequest::SetAccount { account: address.clone() },
+            Command::Send { days, yes, wallet } => {
+                check_real(committee)?;
+                return send(&mut client, *days, *yes, wallet, node).await;
+            }
+            Command::Choose(choice) => choice.request(&mut client, committee).await?,
+            Command::Begin { yes } => return begin(&mut client, committee, *yes, node).await,
+            Command::Backup { folder } => {
+                CommitteeRequest::Backup { folder: std::path::absolute(folder)?.display().to_string() }
+            }
+            Command::Reopen { seat, yes } => {
+                confirm_new_keys(committee, *yes)?;
+                CommitteeRequest::Reopen { seat: *seat }
+            }
+            Command::Cancel { yes } => return cancel(&mut client, committee, *yes, node.json).await,
+        };
+        show(&client.committee(request).await?, node);
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Plan that has not reached its first duty. A node of an earlier version has none.
+pub(crate) async fn unfinished(client: &mut Client) -> Option<Committee> {
+    client.committee(CommitteeRequest::Show).await.ok()?.committee.filter(|committee| !committee.finished)
+}
+
+/// Prints the checklist with the next command.
+pub(crate) fn show(reply: &CommitteeReply, node: &NodeArguments) {
+    match &reply.committee {
+        _ if node.json => print_json(&reply.committee),
+        Some(committee) => output::line(text::checklist(committee, |command| node.command(command))),
+        None => output::line(NO_PLAN),
+    }
+}
+
+/// Confirmation for the seat with the words that the user has heard, or else for the first one that they accept.
+fn compare(committee: &Committee, heard: &[String]) -> anyhow::Result<CommitteeRequest> {
+    let open = Vec::from_iter(committee.seats.iter().filter(|seat| !seat.words.is_empty()));
+    ensure!(!open.is_empty(), "there are no words to compare. For the next step: hearth cluster committee");
+    let heard = heard.join(" ").to_lowercase();
+    ensure!(
+        !heard.is_empty() || std::io::IsTerminal::is_terminal(&std::io::stdin()),
+        "without a terminal, add the words that the other person reads to you"
+    );
+
+    for seat in open {
+        let is_same = if heard.is_empty() {
+            output::stderr_line(text::words(committee, seat));
+            agreed("Do you both have the same words? Type yes to continue:", "yes")
+        } else {
+            heard.split_whitespace().eq(seat.words.iter().map(String::as_str))
+        };
+        if is_same {
+            return Ok(CommitteeRequest::ConfirmWords { seat: seat.number, words: seat.words.clone() });
+        }
+    }
+    bail!(
+        "the words are not confirmed. If they differ, the owner makes a new link: hearth cluster committee reopen SEAT"
+    )
+}
+
+/// Asks before a change of the operators that drops existing keys from the plan.
+fn confirm_new_keys(committee: &Committee, yes: bool) -> anyhow::Result<()> {
+    if committee.can_change && committee.keyshares.is_some() {
+        output::stderr_line(
+            "Other operators need a new key ceremony. Never make a deposit with the earlier files or their backup.",
+        );
+        ensure!(yes || agreed("Drop the earlier keys? Type yes to continue:", "yes"), "the operators stay");
+    }
+    Ok(())
+}
+
+/// Only the rehearsal itself can use its wallet.
+fn check_real(committee: &Committee) -> anyhow::Result<()> {
+    ensure!(
+        committee.terms.network != Network::practice().name,
+        "a rehearsal pays with its practice wallet. In the terminal of the rehearsal, type: send"
+    );
+    Ok(())
+}
+
+async fn send(
+    client: &mut Client,
+    days: Option<u32>,
+    yes: bool,
+    wallet: &WalletArguments,
+    node: &NodeArguments,
+) -> anyhow::Result<ExitCode> {
+    wallet.check()?;
+    let CommitteeReply { committee, prepared, .. } =
+        client.committee(CommitteeRequest::Prepare { days }).await?;
+    let asks = !yes && prepared.as_ref().is_some_and(|prepared| prepared.phrase.is_some());
+    let transaction = confirmed(prepared.context("the node has prepared no transaction")?, yes)?;
+    if asks {
+        // The answer can take any time, and an outdated registration still costs its fees.
+        let current = client.committee(CommitteeRequest::Refresh).await?.committee;
+        let step = |committee: Committee| (committee.due, committee.keyshares);
+        ensure!(
+            current.map(step) == committee.map(step),
+            "the checklist has changed meanwhile. See: hearth cluster committee"
+        );
+    }
+
+    if wallet.hand_over(&transaction, node.json).await? == WalletResult::NotSent {
+        return Ok(ExitCode::FAILURE);
+    }
+    let next = node.command("hearth cluster committee");
+    output::stderr_line(format!(
+        "\nSend it only once. The next step appears within three minutes of its block: {next}"
+    ));
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn begin(
+    client: &mut Client,
+    committee: &Committee,
+    yes: bool,
+    node: &NodeArguments,
+) -> anyhow::Result<ExitCode> {
+    let operators: Option<Vec<_>> = committee.seats.iter().map(|seat| seat.operator.clone()).collect();
+    let (Some(CommitteeAction::Begin), Some(operators)) = (&committee.due, operators) else {
+        bail!("the key ceremony is not due. For the next step: {}", node.command("hearth cluster committee"));
+    };
+    output::stderr_line(text::summary(committee));
+    output::stderr_line(
+        "\nNames are claims. Compare each number and account with your friend, or with the company's website.",
+    );
+    ensure!(
+        yes || agreed("Create the keys with these operators? Type yes to continue:", "yes"),
+        "no keys were created"
+    );
+
+    let mut reply = client.committee(CommitteeRequest::Begin { operators }).await?;
+    output::stderr_line("Creating the keys. The node continues if you end this command.\n");
+    while ceremony_state(&reply) == Some(SetupStepState::Running) {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        reply = client.committee(CommitteeRequest::Show).await?;
+    }
+    show(&reply, node);
+    Ok(if ceremony_state(&reply) == Some(SetupStepState::Done) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn ceremony_state(reply: &CommitteeReply) -> Option<SetupStepState> {
+    Some(reply.committee.as_ref()?.steps.iter().find(|step| step.kind == SetupStepKind::Keys)?.state)
+}
+
+pub(crate) async fn cancel(
+    client: &mut Client,
+    committee: &Committee,
+    yes: bool,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
+    committee.cancel_warning.iter().for_each(|warning| output::stderr_line(output::plain(warning)));
+    ensure!(yes || agreed("Remove the plan from this node? Type yes to continue:", "yes"), "the plan stays");
+
+    // Otherwise the node reads the chain again, and refuses if there is a warning that the owner has not seen.
+    let confirmed = yes || committee.cancel_warning.is_some();
+    let reply = client.committee(CommitteeRequest::Cancel { confirmed }).await?;
+    if json {
+        print_json(&reply.committee);
+    } else {
+        output::line("The plan is removed. Keys and registrations stay.");
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    /// Plan whose second and third seat have words to compare.
+    fn committee(name: &str) -> Committee {
+        let seat = |number: u8, words: &[&str]| json!({ "number": number, "kind": "friend", "name": name, "state": name, "ready": false, "words": words });
+        let seats = json!([seat(1, &[]), seat(2, &["oak", "river"]), seat(3, &["elm", "lake"])]);
+        Committee {
+            seats: from_value(seats).unwrap(),
+            keyshares: Some("/a.json".into()),
+            ..Committee::default()
+        }
+    }
+
+    #[test]
+    fn sending_in_a_rehearsal_says_what_to_type_instead() {
+        let mut committee = committee("Maya");
+        check_real(&committee).unwrap();
+        committee.terms.network = "practice".into();
+        assert!(check_real(&committee).unwrap_err().to_string().ends_with("type: send"));
+    }
+
+    #[test]
+    fn heard_words_confirm_only_the_seat_that_has_all_of_them() {
+        for (heard, expected) in
+            [("oak river", Some(2)), (" Elm  lake", Some(3)), ("oak", None), ("river oak", None), (" ", None)]
+        {
+            let confirmed = match compare(&committee("Maya"), &[heard.to_owned()]) {
+                Ok(CommitteeRequest::ConfirmWords { seat, .. }) => Some(seat),
+                _ => None,
+            };
+            assert_eq!(confirmed, expected, "{heard}");
+        }
+    }
+
+    #[test]
+    fn checklist_ends_with_a_command_that_exists_and_shows_names_as_text() {
+        let actions = "set_client create_key test_key_backup invite compare_words set_account register_operator \
+                       admit_owner choose begin backup register set_fee_recipient deposit";
+        for due in actions.split(' ').map(|action| from_value(json!(action)).unwrap()).chain([None]) {
+            let committee = Committee { due, ..committee("Maya\u{1b}[2J\nNext: rm") };
+            let shown = text::checklist(&committee, |command| format!("{command} --data-dir d"));
+            assert!(!shown.contains('\u{1b}') && !shown.contains("\nNext: rm"), "{shown}");
+
+            let command = shown.lines().last().unwrap().split_whitespace();
+            assert!(crate::Cli::try_parse_from(command).is_ok(), "{shown}");
+        }
+    }
+}

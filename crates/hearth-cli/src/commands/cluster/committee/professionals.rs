@@ -1,0 +1,113 @@
+//! `hearth cluster committee choose`.
+
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::committee::{Committee, CommitteeRequest};
+use hearth_api::error::UiError;
+use hearth_api::seats::SeatKind;
+use hearth_api::ssv::{SsvReply, SsvRequest, SsvServer, SsvStartRequest, SsvTask};
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_types::typed::items;
+
+use super::{POLL_INTERVAL, confirm_new_keys};
+use crate::commands::ssv::input::known_part;
+use crate::output;
+
+/// Options of `hearth cluster committee choose`.
+#[derive(Args)]
+pub(super) struct Arguments {
+    /// Professionals that you want, from: hearth ssv operators. Hearth suggests the rest.
+    ///
+    /// Without the directory, add each address for key ceremonies: 12=https://dkg.example.org:3030
+    #[arg(value_name = "NUMBER")]
+    operators: Vec<String>,
+    /// Download the directory of SSV Network first. Its server sees your IP address, and receives no account.
+    #[arg(long)]
+    load_directory: bool,
+    /// Part of an operator that you know, such as 1021:country=Germany.
+    ///
+    /// The parts are execution_client, consensus_client, provider and country. The homes report their clients.
+    #[arg(long, value_name = "NUMBER:PART=NAME", value_parser = known_part)]
+    known: Vec<SsvKnownPart>,
+    /// Do not ask before the keys of an earlier ceremony are dropped.
+    #[arg(long)]
+    yes: bool,
+}
+
+impl Arguments {
+    /// The named professionals, and suggested ones for the other seats.
+    pub(super) async fn request(
+        &self,
+        client: &mut Client,
+        committee: &Committee,
+    ) -> anyhow::Result<CommitteeRequest> {
+        ensure!(committee.can_change, "only the owner chooses the professionals, before the registration");
+        confirm_new_keys(committee, self.yes)?;
+        let mut professionals =
+            items(&self.operators).iter().map(|text| server(text)).collect::<anyhow::Result<Vec<_>>>()?;
+        if self.load_directory {
+            output::stderr_line("Loading the directory");
+            perform(client, committee, SsvTask::LoadDirectory).await?;
+        }
+
+        let seats = committee.seats.iter().filter(|seat| seat.kind == SeatKind::Professional).count();
+        if professionals.len() < seats {
+            let suggested = self.suggest(client, committee, &professionals).await?;
+            professionals
+                .extend(suggested.into_iter().map(|operator| SsvServer { operator, ..SsvServer::default() }));
+        } else if !self.known.is_empty() {
+            // The node keeps the parts of a review for the verdict.
+            let numbers = professionals.iter().map(|server| server.operator).collect();
+            perform(client, committee, SsvTask::Operators { numbers, known: self.known.clone() }).await?;
+        }
+        Ok(CommitteeRequest::Choose { professionals })
+    }
+
+    /// Numbers of operators for the free seats.
+    async fn suggest(
+        &self,
+        client: &mut Client,
+        committee: &Committee,
+        named: &[SsvServer],
+    ) -> anyhow::Result<Vec<u64>> {
+        let homes = committee.seats.iter().filter(|seat| seat.kind != SeatKind::Professional);
+        let homes: Option<Vec<u64>> = homes.map(|seat| Some(seat.operator.as_ref()?.number)).collect();
+        let mut taken = homes.context(
+            "a suggestion needs the registered operators of all homes. For the next step: hearth cluster committee",
+        )?;
+        taken.extend(named.iter().map(|server| server.operator));
+
+        output::stderr_line("Asking the candidates");
+        let known = self.known.clone();
+        let task = SsvTask::Suggest { seats: committee.seats.len().try_into()?, numbers: taken.clone(), known };
+        let suggestion =
+            perform(client, committee, task).await?.operators.context("the suggestion was stopped")?;
+        Ok(suggestion
+            .found
+            .iter()
+            .map(|operator| operator.number)
+            .filter(|number| !taken.contains(number))
+            .collect())
+    }
+}
+
+fn server(text: &str) -> anyhow::Result<SsvServer> {
+    let (number, address) = text.split_once('=').unwrap_or((text, ""));
+    let operator = number.parse().ok().context("name a professional by its number, such as 12")?;
+    Ok(SsvServer { operator, address: address.to_owned(), account: None })
+}
+
+/// Starts a task of the node, and waits for its end.
+async fn perform(client: &mut Client, committee: &Committee, task: SsvTask) -> Result<SsvReply, UiError> {
+    let mut reply =
+        client.ssv_start(SsvStartRequest { network: committee.terms.network.clone(), task }).await?;
+    while reply.running.is_some() {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        reply = client.ssv(SsvRequest {}).await?;
+    }
+    match reply.failed {
+        Some(failure) => Err(failure.error),
+        None => Ok(reply),
+    }
+}

@@ -1,0 +1,146 @@
+//! A planned committee as text.
+
+use std::path::Path;
+
+use hearth_api::committee::{Committee, CommitteeAction, CommitteeSeat, CommitteeTerms};
+use hearth_api::seats::SeatKind;
+use hearth_api::setup::{SetupStep, SetupStepState};
+
+use crate::commands::doctor::reach;
+use crate::output;
+use crate::output::plain;
+use crate::plan_text::lido_of;
+
+/// Plan, steps and next command. `complete` adds the data folder to a command.
+pub(super) fn checklist(committee: &Committee, complete: impl Fn(&str) -> String) -> String {
+    let mut parts = vec![summary(committee), Vec::from_iter(committee.steps.iter().map(step)).join("\n")];
+    for seat in &committee.seats {
+        if let Some(link) = &seat.link {
+            parts.push(format!("Send this link to one friend, for seat {}:\n{}", seat.number, plain(link)));
+        }
+        if !seat.words.is_empty() {
+            parts.push(words(committee, seat));
+        }
+    }
+    let is_inviting = committee.due == Some(CommitteeAction::Invite);
+    let obstacle = committee.reach.as_ref().filter(|reach| is_inviting && reach.remedy.is_some());
+    parts.extend(obstacle.map(|obstacle| reach::text(Some(obstacle))));
+    parts.extend(committee.trouble.iter().map(|trouble| format!("Problem: {}", plain(trouble))));
+
+    let (purpose, command) = next(committee);
+    parts.push(format!("{purpose}:\n  {}", complete(&command)));
+    parts.join("\n\n")
+}
+
+/// All that the owner confirms before the key ceremony.
+pub(super) fn summary(committee: &Committee) -> String {
+    let mut lines = vec![terms(&committee.terms), String::new()];
+    lines.extend(committee.seats.iter().map(seat));
+
+    let review = committee.verdict.iter().chain(&committee.price).map(|sentence| plain(sentence));
+    let warnings = committee.warnings.iter().map(|warning| format!("Warning: {}", plain(warning)));
+    lines.push(String::new());
+    lines.extend(review.chain(warnings));
+    lines.join("\n").trim_end().to_owned()
+}
+
+/// An invitation, before the friend accepts it.
+pub(crate) fn invitation(owner: &str, invited: &CommitteeTerms) -> String {
+    let professionals = invited.seats.iter().filter(|kind| **kind == SeatKind::Professional).count();
+    format!(
+        "{} invites you to a committee of {} operators, with {}.\n\n{}\n\n\
+         Your computer becomes a private operator without a fee. You deposit nothing, and pay the gas of two\n\
+         transactions from your own wallet. Your execution client needs all old events.",
+        plain(owner),
+        invited.seats.len(),
+        output::counted(professionals, "professional"),
+        terms(invited),
+    )
+}
+
+pub(super) fn words(committee: &Committee, seat: &CommitteeSeat) -> String {
+    let other = plain(committee.invited_by.as_ref().unwrap_or(&seat.name));
+    let words = Vec::from_iter(seat.words.iter().map(String::as_str));
+    format!("Call {other}, and compare these words for seat {}:\n{}", seat.number, output::words(&words))
+}
+
+fn terms(terms: &CommitteeTerms) -> String {
+    format!(
+        "Plan in SSV Network on {}: {} with {} ETH{}\n  withdrawal address  {}\n  owner's account     {}",
+        plain(&terms.network),
+        output::counted(terms.validators as usize, "validator"),
+        terms.amount_eth,
+        if terms.compounding { ", compounding" } else { "" },
+        plain(&terms.withdrawal_address),
+        plain(&terms.account),
+    )
+}
+
+/// The name comes after the facts of the chain, so it cannot pose as one.
+fn seat(seat: &CommitteeSeat) -> String {
+    let kind = match seat.kind {
+        SeatKind::Me => "you",
+        SeatKind::Friend => "friend",
+        SeatKind::Professional | SeatKind::Charon => "professional",
+    };
+    let mut cells = vec![format!("{:>3}  {kind:<12}", seat.number)];
+    cells.extend(seat.operator.iter().map(|it| format!("operator {} of {}", it.number, plain(&it.account))));
+    if !seat.name.is_empty() {
+        cells.push(format!("“{}”", plain(&seat.name)));
+    }
+    cells.push(plain(&seat.state));
+    cells.join("  ").trim_end().to_owned()
+}
+
+fn step(step: &SetupStep) -> String {
+    let (state, text) = match step.state {
+        SetupStepState::Done => ("done", ""),
+        SetupStepState::Later => ("", ""),
+        SetupStepState::Running => ("running", step.text.as_str()),
+        SetupStepState::Waiting => ("waiting", step.text.as_str()),
+        SetupStepState::Open | SetupStepState::Skipped => ("to do", step.text.as_str()),
+    };
+    let separator = if text.is_empty() { "" } else { ": " };
+    format!("  {state:<8} {}{separator}{}", step.title, plain(text))
+}
+
+/// Next command, after its purpose.
+fn next(committee: &Committee) -> (&'static str, String) {
+    const SEND: &str = "hearth cluster committee send --browser";
+    let (purpose, command) = match committee.due {
+        None if committee.finished => ("All steps are done. For the state", "hearth status"),
+        None => ("Keep the node running, and look again later", "hearth cluster committee"),
+        Some(CommitteeAction::SetClient) => (
+            "Next, set execution-client in the settings, or let Hearth install clients",
+            "hearth clients suggest",
+        ),
+        Some(CommitteeAction::CreateKey) => {
+            ("Next, make the key and its backup", "hearth ssv operator create FILE")
+        }
+        Some(CommitteeAction::TestKeyBackup) => ("Next, test the backup of the key", "hearth backup test FILE"),
+        Some(CommitteeAction::Invite) => ("Look again when your friend has joined", "hearth cluster committee"),
+        Some(CommitteeAction::CompareWords) => ("Next, confirm the words", "hearth cluster committee words"),
+        Some(CommitteeAction::SetAccount) => ("Next, name your account", "hearth cluster committee account ADDRESS"),
+        Some(CommitteeAction::RegisterOperator) => ("Next, register your operator", SEND),
+        Some(CommitteeAction::AdmitOwner) => ("Next, admit the owner's account", SEND),
+        Some(CommitteeAction::Choose) => (
+            "Next, get a suggestion. The servers of the directory and the candidates see your IP address",
+            "hearth cluster committee choose --load-directory",
+        ),
+        Some(CommitteeAction::Begin) => ("Next, create the keys", "hearth cluster committee begin"),
+        Some(CommitteeAction::Backup) => ("Next, back up the proofs", "hearth cluster committee backup FOLDER"),
+        Some(CommitteeAction::Register) => ("Next, register the validators", SEND),
+        Some(CommitteeAction::SetFeeRecipient) => ("Next, set Lido's fee recipient", SEND),
+        Some(CommitteeAction::Deposit) => {
+            let file = output::argument(Path::new(committee.keyshares.as_deref().unwrap_or("FILE")));
+            if lido_of(&committee.terms.withdrawal_address).is_some() {
+                return ("Next, check the file for Lido", format!("hearth validator deposit send --keyshares {file}"));
+            }
+            return (
+                "Next, make the deposit, unless you have sent it",
+                format!("hearth validator deposit send --keyshares {file} --browser"),
+            );
+        }
+    };
+    (purpose, command.to_owned())
+}

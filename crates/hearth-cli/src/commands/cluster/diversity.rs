@@ -1,0 +1,244 @@
+//! `hearth cluster diversity`.
+
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::Args;
+use hearth_api::commands::StatusRequest;
+use hearth_api::diversity::{
+    Dependency, DependencySource, DescribeOperatorRequest, DiversityReply, DiversityRequest, KnownDependency,
+    OtherPart,
+};
+use hearth_api::view::{ClusterView, OperatorStatus};
+use serde::Serialize;
+
+use crate::node::which::{ClusterArguments, operator_position};
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth cluster diversity`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Show the effect of another client, provider or connection: consensus=lighthouse. Nothing changes.
+    #[arg(long, value_name = "PART=NAME", value_parser = named_part)]
+    what_if: Option<NamedPart>,
+    /// Store what you know about an operator's node: execution=geth. It stays on this computer. Without a name,
+    /// the command removes it.
+    #[arg(long, value_name = "PART=NAME", value_parser = named_part, conflicts_with = "what_if")]
+    describe: Option<NamedPart>,
+    /// Operator that has the part. Default: this node's
+    #[arg(long, value_name = "NUMBER")]
+    operator: Option<u64>,
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+}
+
+/// Part of a node with its name.
+#[derive(Clone, Debug, Eq, PartialEq)]
+struct NamedPart {
+    on: Dependency,
+    name: String,
+}
+
+fn named_part(text: &str) -> Result<NamedPart, String> {
+    let (part, name) = text.split_once('=').ok_or("give a part and its name, as in consensus=lighthouse")?;
+    let part = part.trim().to_lowercase().replace(['-', ' '], "_");
+    let is_meant =
+        |on: &Dependency| on.name() == part || on.name().strip_suffix("_client") == Some(part.as_str());
+    let on = Dependency::ALL
+        .into_iter()
+        .find(is_meant)
+        .ok_or_else(|| format!("{part} is none of: {}", Dependency::ALL.map(Dependency::name).join(", ")))?;
+    Ok(NamedPart { on, name: name.trim().to_owned() })
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let wanted = arguments.which.of(&mut node).await?;
+        let view = node.status(StatusRequest {}).await?;
+        let Some(cluster) = view.cluster(wanted)? else { bail!("this node has no cluster") };
+        let operator = arguments.operator.map(|typed| operator_position(cluster, typed)).transpose()?;
+        if let Some(NamedPart { on, name }) = arguments.describe.clone() {
+            let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
+            let operator = operator.or(me).unwrap_or_default();
+            let request = DescribeOperatorRequest { cluster: Some(cluster.id), operator, on, value: name };
+            let reply = node.describe_operator(request).await?;
+            if arguments.node.json {
+                print_json(&reply);
+            } else {
+                output::line("Stored on this computer. `hearth cluster diversity` shows it.");
+            }
+            return Ok(ExitCode::SUCCESS);
+        }
+        let part = |NamedPart { on, name }| OtherPart { operator, on, value: name };
+        let what_if = arguments.what_if.clone().map(part);
+        let reply = node.diversity(DiversityRequest { cluster: Some(cluster.id), what_if }).await?;
+        if arguments.node.json {
+            print_json(&WithParts::new(cluster, &reply));
+        } else {
+            output::line(text(cluster, &reply, arguments.what_if.is_none()));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Verdict as JSON, with the current parts of all operators.
+#[derive(Serialize)]
+struct WithParts<'a> {
+    #[serde(flatten)]
+    reply: &'a DiversityReply,
+    parts: Vec<PartOfOperator<'a>>,
+}
+
+#[derive(Serialize)]
+struct PartOfOperator<'a> {
+    operator: u8,
+    #[serde(flatten)]
+    part: &'a KnownDependency,
+}
+
+impl<'a> WithParts<'a> {
+    fn new(cluster: &'a ClusterView, reply: &'a DiversityReply) -> Self {
+        let of_seat = |seat: &'a OperatorStatus| {
+            seat.dependencies.iter().map(move |part| PartOfOperator { operator: seat.number, part })
+        };
+        Self { reply, parts: cluster.seats.iter().flat_map(of_seat).collect() }
+    }
+}
+
+/// Verdict as text. `with_parts`: also lists the parts of all operators.
+fn text(cluster: &ClusterView, reply: &DiversityReply, with_parts: bool) -> String {
+    let DiversityReply { verdict, together, replay } = reply;
+    let mut lines = vec![verdict.sentence.clone(), format!("{}.", verdict.summary)];
+    lines.extend(verdict.change.as_ref().map(|change| change.sentence.clone()));
+    lines.extend(together.iter().map(|together| together.sentence.clone()));
+    lines.extend(replay.as_ref().map(|replay| format!("Last 30 days: {}", replay.sentence)));
+    if with_parts {
+        lines.push(String::new());
+        lines.push(format!("Operators: {}", cluster.seats.iter().map(name).collect::<Vec<_>>().join(", ")));
+        lines.extend(Dependency::ALL.map(|on| part_line(cluster, reply, on)));
+        let is_owner = |seat: &OperatorStatus| {
+            seat.dependencies.iter().any(|known| known.source == DependencySource::Owner)
+        };
+        if cluster.seats.iter().any(is_owner) {
+            lines.push("* You typed it in.".into());
+        }
+    }
+    lines.join("\n")
+}
+
+fn name(seat: &OperatorStatus) -> String {
+    let name = seat.nickname.as_deref().map(|name| format!(" {name}")).unwrap_or_default();
+    format!("{}{name}{}", seat.shown_number(), if seat.me { " (you)" } else { "" })
+}
+
+/// Names of a part, each with the numbers of its operators.
+fn part_line(cluster: &ClusterView, reply: &DiversityReply, on: Dependency) -> String {
+    let mut names = BTreeMap::<String, Vec<String>>::new();
+    let mut unknown = Vec::new();
+    for seat in &cluster.seats {
+        let known = seat.dependencies.iter().find(|known| known.on == on);
+        let mark = known.is_some_and(|known| known.source == DependencySource::Owner);
+        let number = format!("{}{}", seat.shown_number(), if mark { "*" } else { "" });
+        for name in known.map_or(&[None][..], |known| known.values.as_slice()) {
+            let operators = match name {
+                Some(name) => names.entry(name.clone()).or_default(),
+                None => &mut unknown,
+            };
+            if operators.last() != Some(&number) {
+                operators.push(number.clone());
+            }
+        }
+    }
+    let is_risk = |name: &str| {
+        reply.verdict.risks.iter().any(|risk| risk.on == on && risk.value.eq_ignore_ascii_case(name))
+    };
+    let mut shown: Vec<String> = names
+        .iter()
+        .map(|(name, operators)| {
+            let risk = if is_risk(name) { " (RISK)" } else { "" };
+            format!("{name}{risk}: {}", operators.join(", "))
+        })
+        .collect();
+    if !unknown.is_empty() {
+        shown.push(format!("unknown: {}", unknown.join(", ")));
+    }
+    format!("  {:<18}{}", title(on), shown.join("; "))
+}
+
+const fn title(on: Dependency) -> &'static str {
+    match on {
+        Dependency::ExecutionClient => "execution client",
+        Dependency::ConsensusClient => "consensus client",
+        Dependency::Provider => "provider",
+        Dependency::Connection => "connection",
+        Dependency::NodeProgram => "node program",
+        Dependency::Signer => "signer",
+        Dependency::System => "system",
+        Dependency::Country => "country",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::cluster_view;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn part_is_given_by_its_short_or_long_name() {
+        for (text, expected) in [
+            ("consensus=lighthouse", Some((Dependency::ConsensusClient, "lighthouse"))),
+            ("Execution-Client = geth, besu", Some((Dependency::ExecutionClient, "geth, besu"))),
+            ("provider=", Some((Dependency::Provider, ""))),
+            ("node program=charon", Some((Dependency::NodeProgram, "charon"))),
+            ("lighthouse", None),
+            ("client=lighthouse", None),
+            ("=lighthouse", None),
+        ] {
+            let part = named_part(text).ok().map(|part| (part.on, part.name));
+            assert_eq!(part, expected.map(|(on, name)| (on, name.to_owned())), "{text}");
+        }
+    }
+
+    #[test]
+    fn each_part_lists_its_operators() {
+        let known = |on, values: &[Option<&str>], source| KnownDependency {
+            on,
+            values: values.iter().map(|value| value.map(str::to_owned)).collect(),
+            source,
+        };
+        let consensus = |values, source| vec![known(Dependency::ConsensusClient, values, source)];
+        let seat = |number, nickname: Option<&str>, dependencies| OperatorStatus {
+            number,
+            nickname: nickname.map(str::to_owned),
+            me: number == 1,
+            dependencies,
+            ..OperatorStatus::default()
+        };
+        let seats = vec![
+            seat(1, Some("Sam"), consensus(&[Some("Teku"), Some("Teku")], DependencySource::Measured)),
+            seat(2, Some("Maya"), consensus(&[Some("Nimbus"), None], DependencySource::Reported)),
+            seat(3, None, consensus(&[Some("Teku")], DependencySource::Owner)),
+            seat(4, None, Vec::new()),
+        ];
+        let cluster = ClusterView { seats, ..cluster_view() };
+        let reply = DiversityReply { verdict: hearth_status::diversity(&cluster), ..DiversityReply::default() };
+        let text = text(&cluster, &reply, true);
+        let expected = "\n\nOperators: 1 Sam (you), 2 Maya, 3, 4\n  execution client  unknown: 1, 2, 3, 4\n  \
+                        consensus client  Nimbus: 2; Teku (RISK): 1, 3*; unknown: 2, 4\n";
+        assert!(text.contains(expected), "{text}");
+        assert!(text.starts_with("If Teku fails, 2 of you are left and 3 are needed."), "{text}");
+        assert!(text.ends_with("* You typed it in."), "{text}");
+        let json = serde_json::to_value(WithParts::new(&cluster, &reply)).unwrap();
+        let second =
+            json!({"operator": 2, "on": "consensus_client", "values": ["Nimbus", null], "source": "reported"});
+        assert_eq!((&json["parts"][1], json["verdict"].is_object()), (&second, true), "{json}");
+    }
+}

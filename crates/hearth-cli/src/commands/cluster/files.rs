@@ -1,0 +1,211 @@
+//! `hearth cluster …`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use hearth_api::earnings::Coin;
+use hearth_cluster::{
+    ClusterFacts, DEFINITION, FileCheck, FileKind, Replacement, show, verify_file, verify_folder,
+};
+use hearth_home::folder::LOCK;
+
+use crate::data_folder::{data_folder, only_cluster};
+use crate::given::path;
+use crate::output;
+use crate::output::plain;
+use crate::verify_options::VerifyArguments;
+
+/// Subcommands of `hearth cluster`.
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Verify every hash, signature, key share and deposit of a cluster definition or cluster lock.
+    ///
+    /// For a data folder, this shows its operator and also verifies the deposit files.
+    Verify(FileArguments),
+    /// Show operators, threshold, validators, addresses, hashes and matching words, without verifying them.
+    Show(ShowArguments),
+}
+
+/// Options of `hearth cluster verify`.
+#[derive(Args)]
+pub(crate) struct FileArguments {
+    /// The file cluster-definition.json or cluster-lock.json, or a data folder. Default: hearth, or that of the app if there is none here
+    #[arg(value_parser = path())]
+    file: Option<PathBuf>,
+    #[command(flatten)]
+    verify_options: VerifyArguments,
+}
+
+/// Options of `hearth cluster show`.
+#[derive(Args)]
+pub(crate) struct ShowArguments {
+    #[command(flatten)]
+    file: FileArguments,
+    /// Print the result as JSON.
+    #[arg(long)]
+    json: bool,
+}
+
+impl FileArguments {
+    /// The file, the folder of a cluster, or the plan in a folder that has no cluster yet. `action`: name of the
+    /// subcommand.
+    fn chosen(&self, action: &str) -> anyhow::Result<PathBuf> {
+        let given = self.file.clone().unwrap_or_else(|| data_folder(None));
+        if !given.is_dir() {
+            return Ok(given);
+        }
+        let folder =
+            only_cluster(given, |folder| format!("hearth cluster {action} {}", output::argument(folder)))?;
+        let plan = folder.join(DEFINITION);
+        // Replaced key shares have no lock either.
+        let has_cluster = folder.join(LOCK).exists() || Replacement::in_folder(&folder).is_some();
+        Ok(if plan.exists() && !has_cluster { plan } else { folder })
+    }
+}
+
+pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
+    match command {
+        Command::Verify(arguments) => verify(&arguments),
+        Command::Show(ShowArguments { file, json }) => show_file(&file, json),
+    }
+}
+
+fn verify(arguments: &FileArguments) -> anyhow::Result<ExitCode> {
+    let file = arguments.chosen("verify")?;
+    let verify_options = &arguments.verify_options;
+    let (kind, checks) = if file.is_dir() {
+        (FileKind::Lock, verify_folder(&file, &verify_options.for_foreign(&file))?)
+    } else {
+        verify_file(&file, &verify_options.for_foreign(folder_of(&file)))?
+    };
+    for check in &checks {
+        let mark = match check {
+            FileCheck { failed: true, .. } => "FAIL",
+            FileCheck { warned: true, .. } => "note",
+            _ => " ok ",
+        };
+        output::line(format!("[{mark}] {}", check.sentence));
+    }
+    let failed = checks.iter().filter(|check| check.failed).count();
+    if failed > 0 {
+        output::line(format!("\n{failed} of {} checks failed: do not use this {}.", checks.len(), kind.name()));
+        return Ok(ExitCode::FAILURE);
+    }
+    output::line(match kind {
+        FileKind::Lock => "\nThe lock is valid: its operators and validators signed this content.",
+        FileKind::Definition => "\nThe definition is valid. All its signatures match this content.",
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+fn show_file(arguments: &FileArguments, json: bool) -> anyhow::Result<ExitCode> {
+    let file = arguments.chosen("show")?;
+    let path = if file.is_dir() { file.join(LOCK) } else { file };
+    let facts = show(&path, &arguments.verify_options.for_foreign(folder_of(&path)))?;
+    output::line(if json { serde_json::to_string_pretty(&facts)? } else { text(&facts) });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Folder of a file.
+fn folder_of(file: &Path) -> &Path {
+    file.parent().unwrap_or(Path::new(""))
+}
+
+/// Facts as readable text.
+fn text(facts: &ClusterFacts) -> String {
+    let mut lines = Vec::new();
+    let coin = Coin::of(facts.network.as_deref().unwrap_or_default());
+    let amounts = |gwei: &[String]| {
+        let each = gwei.iter().map(|gwei| coin.exact(gwei.parse().unwrap_or_default()));
+        each.collect::<Vec<_>>().join(", ")
+    };
+    let named =
+        if facts.name.is_empty() { "without a name".to_owned() } else { format!("\"{}\"", plain(&facts.name)) };
+    let network =
+        facts.network.clone().unwrap_or_else(|| format!("an unknown network ({})", facts.fork_version));
+    lines.push(match facts.kind {
+        "lock" => format!("A cluster {named} on {network}, with its keys."),
+        _ => format!("The plan of a cluster {named} on {network}. It has no keys yet."),
+    });
+    let operators = facts.operators.len() as u64;
+    lines.push(format!(
+        "{} of {operators} operators are needed to sign; {} may be offline.",
+        operators.saturating_sub(facts.may_be_offline),
+        facts.may_be_offline
+    ));
+    if let Some(warning) = &facts.threshold_warning {
+        lines.push(format!("Note: {warning}"));
+    }
+    lines.push("\nOperators".to_owned());
+    for operator in &facts.operators {
+        let signed = if operator.signed { ", signed" } else { "" };
+        let account = if operator.address.is_empty() { "no account" } else { &operator.address };
+        lines.push(format!("  {:>3}  {}{signed}", operator.number, plain(account)));
+        lines.push(format!(
+            "       {}",
+            if operator.enr.is_empty() { "no node yet".to_owned() } else { plain(&operator.enr) }
+        ));
+    }
+    lines.push(format!(
+        "\n{}",
+        capital(&output::counted(usize::try_from(facts.planned_validators).unwrap_or(usize::MAX), "validator"))
+    ));
+    for validator in facts.validators.iter().take(SHOWN_VALIDATORS) {
+        let key = validator.public_key.as_deref().unwrap_or("no key yet");
+        lines.push(format!("  {:>3}  {key}", validator.number));
+        lines.push(format!("       withdrawals to    {}", plain(&validator.withdrawal_address)));
+        lines.push(format!("       fees to           {}", plain(&validator.fee_recipient_address)));
+        if !validator.deposits_gwei.is_empty() {
+            lines.push(format!("       signed deposits   {}", amounts(&validator.deposits_gwei)));
+        }
+    }
+    if let Some(more) = facts.validators.len().checked_sub(SHOWN_VALIDATORS).filter(|more| *more > 0) {
+        lines.push(format!("       … and {more} more (--json shows all)"));
+    }
+    lines.push("\nPlan".to_owned());
+    let planned = amounts(&facts.deposit_amounts_gwei);
+    for (name, value) in [
+        ("version", facts.version.to_owned()),
+        ("threshold", facts.threshold.to_string()),
+        ("created", plain(&facts.created)),
+        ("creator", plain(&facts.creator)),
+        ("deposits", if planned.is_empty() { "default amounts".to_owned() } else { planned }),
+        ("rewards", if facts.compounding { "compound (0x02)" } else { "are paid out (0x01)" }.to_owned()),
+        ("gas limit", if facts.gas_limit == 0 { String::new() } else { facts.gas_limit.to_string() }),
+        ("key ceremony", plain(&facts.dkg_algorithm)),
+        ("consensus", plain(&facts.consensus_protocol)),
+        ("config hash", facts.config_hash.clone()),
+        ("definition hash", facts.definition_hash.clone()),
+        ("lock hash", facts.lock_hash.clone().unwrap_or_default()),
+    ] {
+        if !value.is_empty() {
+            lines.push(format!("  {name:<16} {value}"));
+        }
+    }
+    if let Some(words) = facts.cluster_words {
+        lines.push(format!(
+            "\nCluster words (not a secret; compare them with every operator before the first deposit)\n{}",
+            output::words(&words)
+        ));
+    }
+    lines.push(match facts.definition_words {
+        Some(words) => format!(
+            "\nMatching words of the plan (not a secret; operators with the same twelve have the same plan)\n{}\nThe app \
+             shows only the first six if it created the cluster by invitation.",
+            output::words(&words)
+        ),
+        None => {
+            "\nThis plan has no hash and no matching words, because a field is too long.".to_owned()
+        }
+    });
+    lines.join("\n")
+}
+
+/// Number of validators that are listed.
+const SHOWN_VALIDATORS: usize = 20;
+
+fn capital(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
+}

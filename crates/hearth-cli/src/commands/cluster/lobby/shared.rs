@@ -1,0 +1,85 @@
+//! Members and the own wallet, for `hearth cluster create` and `hearth cluster join` with a shared stake.
+
+use std::io::IsTerminal as _;
+
+use anyhow::Context as _;
+use clap::Args;
+use hearth_api::forming::{PlannedMember, StakeToShare};
+
+use crate::prompt::answer;
+use crate::commands::validator::deposit::gwei;
+
+/// Options of `hearth cluster create` for a shared stake.
+#[derive(Args)]
+pub(super) struct SharedArguments {
+    /// Share the stake: a member's wallet and part of the 32 ETH, such as 0x…=8. Repeat it for each operator.
+    ///
+    /// Two thirds of these wallets can take all the money, and no one can withdraw alone. Share a stake only with
+    /// people to whom you would lend it.
+    ///
+    /// The members fund one validator through a Safe, whose address follows from their wallets and parts. It gets
+    /// the stake, the rewards and the fees. Each member needs Hearth, an execution client, and a wallet that is no
+    /// contract. This works on Hoodi and on private networks. After the key ceremony, continue with: hearth safe
+    #[arg(long = "member", value_name = "WALLET=ETH", value_parser = member, requires = "cluster", group = "withdrawal")]
+    #[arg(conflicts_with_all = ["withdrawal_address", "fee_recipient", "compounding", "split_keys_dir"])]
+    members: Vec<PlannedMember>,
+    /// Your own wallet among the members. Copy the address from that wallet. Default: the command asks
+    #[arg(long, value_name = "ADDRESS", requires = "members", conflicts_with_all = ["withdrawal_address", "split_keys_dir"])]
+    wallet: Option<String>,
+}
+
+impl SharedArguments {
+    /// `None`: the operators share no stake.
+    pub(super) fn stake(&self) -> anyhow::Result<Option<StakeToShare>> {
+        if self.members.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(StakeToShare { members: self.members.clone(), own_wallet: own_wallet(self.wallet.clone())? }))
+    }
+}
+
+fn member(text: &str) -> anyhow::Result<PlannedMember> {
+    let (wallet, part) = text.split_once('=').context("add the member's part in ETH, such as 0x…=8")?;
+    Ok(PlannedMember { wallet: wallet.trim().to_owned(), part: gwei(part.trim())? })
+}
+
+/// The given wallet, or the one that the operator pastes.
+pub(super) fn own_wallet(given: Option<String>) -> anyhow::Result<String> {
+    let question = "Open your own wallet, copy its address, and paste it here:";
+    let wallet = given.or_else(|| std::io::stdin().is_terminal().then(|| answer(question)).flatten());
+    wallet.context("a shared stake needs the address from your own wallet. Add --wallet ADDRESS")
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use hearth_types::Gwei;
+
+    use crate::commands::cluster::lobby::InviteArguments;
+    use super::*;
+
+    #[derive(Parser)]
+    struct Invite {
+        #[command(flatten)]
+        arguments: InviteArguments,
+    }
+
+    #[test]
+    fn members_replace_both_addresses() {
+        let parse =
+            |rest: &str| Invite::try_parse_from(format!("invite Friends --network hoodi {rest}").split(' '));
+        let stake = parse("--member 0xA=7.5 --wallet 0xA").unwrap().arguments.shared.stake().unwrap();
+        let members = vec![PlannedMember { wallet: "0xA".into(), part: Gwei::new(7_500_000_000) }];
+        assert_eq!(stake, Some(StakeToShare { members, own_wallet: "0xA".into() }));
+        for wrong in [
+            "--member 0xA",
+            "--member 0xA=7,5",
+            "--member 0xA=8 --withdrawal-address 0xA",
+            "--member 0xA=8 --fee-recipient 0xA",
+            "--member 0xA=8 --compounding",
+            "--wallet 0xA --withdrawal-address 0xA",
+        ] {
+            assert!(parse(wrong).is_err(), "{wrong}");
+        }
+    }
+}

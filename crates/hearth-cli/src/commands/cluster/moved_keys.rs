@@ -1,0 +1,121 @@
+//! Steps of every split: the owner names the validators, and removes their keys from the old validator client.
+
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
+use std::path::Path;
+
+use anyhow::{Context as _, ensure};
+use hearth_api::split::{KeysToRemove, SplitValidator};
+use hearth_types::typed::items;
+use hearth_types::{ValidatorIndex, ValidatorPubkey};
+
+use crate::prompt::agreed;
+use crate::output;
+use crate::output::plain;
+
+const PHRASE: &str = "keys removed";
+
+/// Validators that the owner has named with `--split-validators`.
+pub(crate) struct Choice {
+    /// Each once, in the owner's order. Empty only without the option.
+    pub(crate) validators: Vec<ValidatorPubkey>,
+    indexed: Vec<SplitValidator>,
+}
+
+impl Choice {
+    /// Reads indexes and public keys. Calls `look_up` only if there are indexes.
+    pub(crate) fn read(
+        typed: &[String],
+        look_up: impl FnOnce(&[ValidatorIndex]) -> anyhow::Result<Vec<SplitValidator>>,
+    ) -> anyhow::Result<Self> {
+        let names = items(typed);
+        // The empty variable of a script must not choose all keys.
+        ensure!(typed.is_empty() || !names.is_empty(), "--split-validators is empty. Name a validator");
+
+        let index_in = |name: &String| name.parse().ok().map(ValidatorIndex::new);
+        let indexes = BTreeSet::from_iter(names.iter().filter_map(index_in));
+        let indexed = if indexes.is_empty() { Vec::new() } else { look_up(&Vec::from_iter(indexes))? };
+
+        let mut validators = Vec::new();
+        for name in &names {
+            let by_index = indexed.iter().find(|it| Some(it.index) == index_in(name)).map(|it| it.pubkey);
+            let by_key = || format!("0x{}", name.to_ascii_lowercase().trim_start_matches("0x")).parse().ok();
+            let unknown = || format!("{name} names no validator that can be split. Check --split-validators");
+            let pubkey = by_index.or_else(by_key).with_context(unknown)?;
+            if !validators.contains(&pubkey) {
+                validators.push(pubkey);
+            }
+        }
+        Ok(Self { validators, indexed })
+    }
+
+    /// Shows the removal of the `opened` keys. In a terminal, the owner of named validators confirms it.
+    ///
+    /// A split of the whole folder asks nothing, because scripts that run in a terminal rely on that.
+    pub(crate) fn removal_step(self, folder: &Path, opened: &[ValidatorPubkey]) -> anyhow::Result<()> {
+        let keys = KeysToRemove { folder: folder.display().to_string(), validators: self.indexed };
+        output::stderr_line(removal_text(opened, Some(&keys)));
+        output::stderr_line("4. Stop it until this command has read its signing history.");
+        if self.validators.is_empty() {
+            output::stderr_line(
+                "\nThe split takes every key of the folder. To choose, add --split-validators.\n",
+            );
+            return Ok(());
+        }
+
+        output::stderr_line("\nAll other validators stay with your old validator client.\n");
+        ensure!(
+            !std::io::stdin().is_terminal() || confirms_removal(),
+            "no key was split. Remove the keys, and run the command again"
+        );
+        Ok(())
+    }
+}
+
+pub(crate) fn confirms_removal() -> bool {
+    agreed(&format!("Type \"{PHRASE}\" to continue:"), PHRASE)
+}
+
+pub(crate) fn removal_text(validators: &[ValidatorPubkey], keys: Option<&KeysToRemove>) -> String {
+    let mut lines = vec![
+        "\nRemove these keys from your old validator client now.".to_owned(),
+        "If it signs next to the operators, the result is slashing: a penalty and a forced exit.\n".to_owned(),
+    ];
+    for pubkey in validators {
+        let known = keys.and_then(|keys| keys.validators.iter().find(|it| it.pubkey == *pubkey));
+        let index = known.map(|it| format!(" {}", it.index)).unwrap_or_default();
+        lines.push(format!("  validator{index}  {pubkey}"));
+    }
+    lines.extend(keys.map(|keys| format!("  keystores from {}", plain(&keys.folder))));
+    lines.push(
+        "\n1. Keep a copy of the keystores where no client reads it.\n\
+         2. Delete these validators in the client itself. It may have its own copy of the keys.\n   \
+         Also delete its key cache: validator_key_cache*.json (Lighthouse, Grandine) or local_keystores.cache (Lodestar).\n\
+         3. Restart it, and check that it no longer lists them."
+            .to_owned(),
+    );
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removal_names_the_indexes_the_folder_and_slashing() {
+        let [known, unknown] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
+        let validators = vec![SplitValidator { pubkey: known, index: ValidatorIndex::new(77) }];
+        let shown =
+            removal_text(&[known, unknown], Some(&KeysToRemove { folder: "/old/keys".into(), validators }));
+        for part in ["validator 77", &unknown.to_string(), "/old/keys", "slashing", "validator_key_cache"] {
+            assert!(shown.contains(part), "{part}: {shown}");
+        }
+    }
+
+    #[test]
+    fn name_that_means_no_validator_never_chooses_the_whole_folder() {
+        for typed in ["", " , ", "7", "0x12", "Sam"] {
+            assert!(Choice::read(&[typed.to_owned()], |_| Ok(Vec::new())).is_err(), "{typed:?}");
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Step of a split in which the owner removes the keys from the old validator client, and the steps after it.
+
+use std::io::IsTerminal as _;
+
+use anyhow::{Context as _, ensure};
+use hearth_api::forming::{BeginCeremonyRequest, Forming};
+use hearth_api::split::{FoundHistory, OldHistoryView};
+use hearth_home::resolve_path;
+use hearth_types::typed::bare;
+
+use crate::prompt::answer;
+use super::moved_keys::{confirms_removal, removal_text};
+use crate::output;
+use crate::output::plain;
+
+/// Warning for an organizer whose key ceremony may have started.
+pub(crate) const NEVER_AGAIN: &str = "If the key ceremony fails here, your friends may still get a working cluster. \
+    Ask each of them before you give the keys back to the old client, or the validator can be slashed.";
+
+const WITHOUT_HISTORY: &str = "none";
+const NOT_STARTED: &str =
+    "this command has not started the key ceremony. To continue, in a terminal: hearth cluster create";
+
+/// Proof that the owner has removed the keys. An earlier export of the signing history would lack votes.
+pub(crate) struct KeysRemoved(());
+
+/// Asks the owner to remove the keys.
+pub(crate) fn confirm_removal(forming: &Forming) -> anyhow::Result<KeysRemoved> {
+    ensure!(std::io::stdin().is_terminal(), NOT_STARTED);
+    output::stderr_line(removal_text(&forming.plan.split, forming.keys_to_remove.as_ref()));
+    output::stderr_line(format!("4. Stop it until the key ceremony has started.\n\n{NEVER_AGAIN}\n"));
+    ensure!(confirms_removal(), NOT_STARTED);
+    Ok(KeysRemoved(()))
+}
+
+/// Asks for the signing history, and returns the request that starts the key ceremony.
+pub(crate) fn choose_history(forming: &Forming, _: &KeysRemoved) -> anyhow::Result<BeginCeremonyRequest> {
+    let found = forming.old_history.as_ref().and_then(|history| history.found.as_ref());
+    output::stderr_line(history_text(found));
+    loop {
+        let typed = answer("Path of the signing history:").context(NOT_STARTED)?;
+        if let Some(request) = with_history(&typed, found) {
+            return Ok(request);
+        }
+    }
+}
+
+fn history_text(found: Option<&FoundHistory>) -> String {
+    let source = match found {
+        Some(FoundHistory { export: None, program, path }) => {
+            format!("Press Enter for that of {program}: {}", plain(path))
+        }
+        Some(FoundHistory { export: Some(command), program, .. }) => {
+            format!("Stop {program}, and export it: {command}")
+        }
+        None => {
+            "Name the database of Lighthouse, Nimbus or Teku, or an export from the stopped client.".to_owned()
+        }
+    };
+    format!(
+        "\nEvery operator imports the signing history of the old client.\n{source}\n\
+         To continue without it, type \"{WITHOUT_HISTORY}\". A vote that the chain does not show can then get the \
+         validator slashed."
+    )
+}
+
+/// Request for the owner's answer. `None`: it chooses nothing.
+fn with_history(typed: &str, found: Option<&FoundHistory>) -> Option<BeginCeremonyRequest> {
+    let history = match bare(typed) {
+        WITHOUT_HISTORY => None,
+        "" => Some(found.filter(|found| found.export.is_none())?.path.clone()),
+        path => Some(std::path::absolute(resolve_path(path)).ok()?.display().to_string()),
+    };
+    let without_history = history.is_none().then_some(true);
+    Some(BeginCeremonyRequest { keys_removed: Some(true), history, without_history })
+}
+
+/// Last lines of a split. Only its organizer has a `history`.
+pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<String> {
+    let mut lines = vec![
+        "\nEach of you has a share of the key. The organizer's keystore still has the full key.".to_owned(),
+        "Keep the node running. The cluster signs after two epochs without a vote, in about 20 minutes."
+            .to_owned(),
+    ];
+
+    if let Some(OldHistoryView { found: _, sent, summary, warning, outdated }) = history {
+        lines.push(
+            "Never give these keys to a validator client again. If it signs, the validator can be slashed."
+                .into(),
+        );
+        lines.push("If the old client has other validators, start it again for them.".to_owned());
+        lines.extend(summary.clone());
+        lines.extend(warning.iter().map(|warning| format!("Warning: {}", plain(warning))));
+
+        let import = "hearth slashing import FILE";
+        lines.push(match sent {
+            None => format!("Warning: no operator has the old signing history. Export it, and each runs: {import}"),
+            Some(_) if outdated.is_empty() => "Every operator has the old signing history.".to_owned(),
+            Some(file) => format!(
+                "Warning: an older Hearth does not receive the old signing history. Send {} to operator {}, for: {import}",
+                plain(file),
+                Vec::from_iter(outdated.iter().map(u8::to_string)).join(", ")
+            ),
+        });
+    }
+
+    lines.push("Make no deposit. Next: hearth backup create FILE, hearth backup test FILE".to_owned());
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn empty_answer_never_skips_the_signing_history() {
+        let readable = FoundHistory { program: "Teku".into(), path: "found".into(), export: None };
+        let unreadable = FoundHistory { export: Some("export".into()), ..readable.clone() };
+        let named = std::path::absolute("my.json").unwrap().display().to_string();
+        for (typed, found, expected) in [
+            ("", None, None),
+            ("", Some(&unreadable), None),
+            ("", Some(&readable), Some((Some("found".to_owned()), None))),
+            ("'my.json'", Some(&readable), Some((Some(named), None))),
+            ("none", Some(&readable), Some((None, Some(true)))),
+        ] {
+            let chosen = with_history(typed, found).map(|request| (request.history, request.without_history));
+            assert_eq!(chosen, expected, "{typed:?}, {found:?}");
+        }
+    }
+
+    #[test]
+    fn organizer_reads_each_warning_after_the_split() {
+        let sent = OldHistoryView { sent: Some("sent.json".into()), ..OldHistoryView::default() };
+        for (history, part) in [
+            (OldHistoryView::default(), "start it again"),
+            (OldHistoryView::default(), "no operator has"),
+            (OldHistoryView { warning: Some("It is old.".into()), ..sent.clone() }, "Warning: It is old."),
+            (OldHistoryView { outdated: vec![2, 4], ..sent }, "sent.json to operator 2, 4"),
+        ] {
+            assert!(next_steps(Some(&history)).concat().contains(part), "{part}");
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! `hearth cluster plan`: shows the effects of a choice of seats, and begins a committee.
+
+use std::process::ExitCode;
+
+use anyhow::ensure;
+use clap::{Args, ValueEnum};
+use hearth_api::committee::{CommitteeRequest, CommitteeTerms};
+use hearth_api::seats::{SeatKind, SeatPlan, SeatProtocol};
+use hearth_ssv_owner::committee::plan_seats;
+
+use super::key_change::Options;
+use crate::commands::validator::stake::address::mention;
+use crate::node::{NodeArguments, asking};
+use super::committee;
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth cluster plan`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// The operator of each seat.
+    #[arg(value_name = "SEAT", required = true, value_delimiter = ',', ignore_case = true)]
+    seats: Vec<Seat>,
+    /// Begin a plan with professionals on this network, such as hoodi or mainnet.
+    #[arg(long, requires = "withdrawal_address")]
+    network: Option<String>,
+    /// Address that gets the stake and all rewards. It can never change.
+    #[arg(long, value_name = "ADDRESS", requires = "network")]
+    withdrawal_address: Option<String>,
+    /// Account that registers the validators, pays the professionals and gets the fees of blocks. Default: the
+    /// withdrawal address
+    #[arg(long, value_name = "ADDRESS", requires = "network")]
+    account: Option<String>,
+    /// Number of validators.
+    #[arg(long, default_value_t = 1, requires = "network")]
+    validators: u32,
+    /// Add rewards to the stake, up to 2048 ETH for each validator.
+    #[arg(long, requires = "network")]
+    compounding: bool,
+    /// Deposit of each validator. More than 32 ETH need --compounding.
+    #[arg(long, value_name = "ETH", default_value_t = 32, requires = "network")]
+    amount: u64,
+    #[command(flatten)]
+    options: Options,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Seat {
+    /// This computer.
+    Me,
+    /// Another home with Hearth. You send them a link.
+    Friend,
+    /// A company in SSV Network. You choose it from a list, and pay its fee.
+    Professional,
+    /// A company that runs Charon. You agree on the terms with it yourself.
+    Charon,
+}
+
+impl Seat {
+    const fn kind(self) -> SeatKind {
+        match self {
+            Self::Me => SeatKind::Me,
+            Self::Friend => SeatKind::Friend,
+            Self::Professional => SeatKind::Professional,
+            Self::Charon => SeatKind::Charon,
+        }
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let Arguments { network, withdrawal_address, account, options, node, .. } = arguments;
+    let seats: Vec<SeatKind> = arguments.seats.iter().map(|seat| seat.kind()).collect();
+    asking(async {
+        let plan = plan_seats(&seats)?;
+        let effects = effects(&plan, seats.len());
+        let (Some(network), Some(withdrawal_address)) = (network, withdrawal_address) else {
+            if node.json {
+                print_json(&plan);
+            } else {
+                output::line(format!("{effects}\n\n{}", first_step(plan.protocol, &seats, node)));
+            }
+            return Ok(ExitCode::SUCCESS);
+        };
+        ensure!(
+            plan.protocol == SeatProtocol::Ssv,
+            "these seats form a cluster, which needs a name.\n{}",
+            first_step(plan.protocol, &seats, node)
+        );
+
+        let mut client = node.connect_for_setup().await?;
+        let has_friends = seats.contains(&SeatKind::Friend);
+        let seat = if has_friends { options.with_name(&mut client).await?.seat() } else { options.seat() };
+        mention(node, &[withdrawal_address], Some(network)).await;
+        let terms = CommitteeTerms {
+            network: network.clone(),
+            seats: seats.clone(),
+            account: account.as_ref().unwrap_or(withdrawal_address).clone(),
+            withdrawal_address: withdrawal_address.clone(),
+            validators: arguments.validators,
+            compounding: arguments.compounding,
+            amount_eth: arguments.amount,
+        };
+        let reply = client.committee(CommitteeRequest::Plan { terms, seat, name: None }).await?;
+        output::stderr_line(format!("{}\n{}\n", plan.cost, plan.trust));
+        committee::show(&reply, node);
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+fn effects(SeatPlan { protocol, needed, cost, trust, steps }: &SeatPlan, seats: usize) -> String {
+    let group = match protocol {
+        SeatProtocol::Obol => "A cluster with Obol's protocol",
+        SeatProtocol::Ssv => "A committee in SSV Network",
+    };
+    format!("{group}: {needed} of {seats} operators sign.\n\n{cost}\n{trust}\n\nSteps: {}", steps.join(", "))
+}
+
+fn first_step(protocol: SeatProtocol, seats: &[SeatKind], node: &NodeArguments) -> String {
+    const TERMS: &str = "--network hoodi --withdrawal-address 0x…";
+    if protocol == SeatProtocol::Ssv {
+        return format!("To begin, repeat this command with: {TERMS}");
+    }
+
+    let invite = node.command(&format!("hearth cluster create NAME --operators {} {TERMS}", seats.len()));
+    let mut lines = vec![format!("To begin: {invite}")];
+    // The organizer has the first seat.
+    let others = (2..).zip(seats.iter().filter(|kind| **kind != SeatKind::Me));
+    for (number, _) in others.filter(|(_, kind)| **kind == SeatKind::Charon) {
+        let command = node.command(&format!("hearth cluster create --charon {number}"));
+        lines.push(format!("Then get the message for the operator with Charon: {command}"));
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,126 @@
+//! `hearth cluster relay`.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Args;
+use hearth_node::{Relay, RelayEvent, run_relay};
+use hearth_types::typed::{items, parse_socket};
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use crate::given::path;
+use crate::installation::warn_after_sudo;
+use crate::logging;
+use crate::logging::LogArguments;
+use crate::output;
+use crate::signals::{stop_requested, survive_hangups};
+
+/// Options of `hearth cluster relay`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Folder for the relay's key, which is part of its address.
+    #[arg(long, default_value = "hearth-relay", value_name = "DIR", value_parser = path())]
+    data_dir: PathBuf,
+    /// Address for connections from nodes.
+    #[arg(long, default_value = "0.0.0.0:3640", num_args = 1.., value_name = "IP:PORT")]
+    p2p_tcp_address: Vec<String>,
+    /// Public address of the relay, such as relay.example.org:3640. Needed if nodes reach it at another address
+    /// than --p2p-tcp-address.
+    #[arg(long, num_args = 1.., value_name = "HOST:PORT")]
+    announce: Vec<String>,
+    /// Public name of the relay, with the port of --p2p-tcp-address, as in Charon.
+    #[arg(long, hide = true, value_name = "HOST")]
+    p2p_external_hostname: Option<String>,
+    /// Public address of the relay, with the port of --p2p-tcp-address, as in Charon.
+    #[arg(long, hide = true, value_name = "IP")]
+    p2p_external_ip: Option<IpAddr>,
+    /// Address of a web page that lists the relay's addresses. Nodes can use its URL as their relay.
+    #[arg(long, default_value = "127.0.0.1:3641", value_name = "IP:PORT", value_parser = crate::given::socket)]
+    http_address: SocketAddr,
+    /// Number of nodes that can be reached through the relay at once.
+    #[arg(
+        long,
+        visible_alias = "p2p-max-reservations",
+        default_value_t = 128,
+        value_parser = clap::value_parser!(u16).range(1..=10_000)
+    )]
+    places: u16,
+    /// Nodes that always get a place, by node record (ENR) or by the ID that the relay prints (16Uiu2…).
+    #[arg(long, value_name = "ENR|ID")]
+    reserve_for: Vec<String>,
+    #[command(flatten)]
+    log: LogArguments,
+}
+
+pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    logging::start(&arguments.log)?;
+    warn_after_sudo(&arguments.data_dir);
+    let listen = items(&arguments.p2p_tcp_address);
+    let announce = [items(&arguments.announce), public_addresses(&arguments, &listen)].concat();
+    let Arguments { data_dir: folder, places, reserve_for, http_address: page, .. } = arguments;
+    let named = items(reserve_for);
+    let anywhere = announce.is_empty() && listen.iter().any(|address| is_everywhere(address));
+    let relay = Relay { folder, listen, announce, places: places.into(), named, page };
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    let outcome = runtime.block_on(async {
+        output::never_wait();
+        survive_hangups();
+        let stop = CancellationToken::new();
+        let (sender, mut events) = mpsc::unbounded_channel();
+        let relaying = run_relay(relay, sender, stop.clone());
+        tokio::pin!(relaying);
+        loop {
+            tokio::select! {
+                outcome = &mut relaying => return outcome,
+                Some(event) = events.recv() => describe(event, anywhere),
+                () = stop_requested(), if !stop.is_cancelled() => stop.cancel(),
+            }
+        }
+    });
+    runtime.shutdown_timeout(Duration::from_secs(1));
+    outcome?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Public addresses from the options of Charon, which give only the host.
+fn public_addresses(arguments: &Arguments, listen: &[String]) -> Vec<String> {
+    let ports: BTreeSet<u16> =
+        listen.iter().filter_map(|address| parse_socket(address)).map(|it| it.port()).collect();
+    let Arguments { p2p_external_hostname: name, p2p_external_ip: ip, .. } = arguments;
+    let with = |port: &u16| {
+        let name = name.as_ref().map(|name| format!("{name}:{port}"));
+        name.into_iter().chain(ip.map(|ip| SocketAddr::new(ip, *port).to_string()))
+    };
+    ports.iter().flat_map(with).collect()
+}
+
+fn is_everywhere(address: &str) -> bool {
+    parse_socket(address).is_some_and(|address| address.ip().is_unspecified())
+}
+
+/// Prints a line for each event. Node IDs are public, and the relay cannot read the traffic.
+fn describe(event: RelayEvent, anywhere: bool) {
+    match event {
+        RelayEvent::Listening(addresses) => {
+            output::line("Relay addresses:");
+            for address in &addresses {
+                output::line(format!("  {address}"));
+            }
+            if anywhere {
+                output::line(
+                    "Give the operators the address that they can reach. If the relay is behind a router, add its public address:\n\
+                     --announce HOST:PORT",
+                );
+            }
+        }
+        RelayEvent::Reserved(node) => output::line(format!("  {node} can be reached through this relay")),
+        RelayEvent::Released(node) => output::line(format!("  {node} has left")),
+        RelayEvent::Joined(one, other) => output::line(format!("  {one} is connected to {other}")),
+        RelayEvent::Parted(one, other) => output::line(format!("  {one} is no longer connected to {other}")),
+        RelayEvent::Refused(node, why) => output::line(format!("  {node} was rejected: {why}")),
+    }
+}

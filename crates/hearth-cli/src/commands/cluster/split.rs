@@ -1,0 +1,110 @@
+//! `hearth cluster create --split-keys-dir`: opens keystores, and takes the validators that the owner has named.
+
+use std::io::IsTerminal as _;
+use std::path::PathBuf;
+
+use anyhow::bail;
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::split::{OpenKeystoresReply, OpenKeystoresRequest, SplitValidator};
+use hearth_api::stake::StakeRequest;
+use hearth_types::ValidatorPubkey;
+use hearth_types::typed::items;
+
+use super::moved_keys::Choice;
+use crate::given::path;
+use crate::output;
+use crate::secret::secret;
+
+/// Options for a cluster of existing validators.
+#[derive(Args)]
+pub(crate) struct SplitArguments {
+    /// Split the keys of existing validators, from the keystores in this folder.
+    ///
+    /// Keep their validator client running until the command asks you to remove the keys. After a restart of the node,
+    /// repeat this option without a name for the cluster.
+    #[arg(long, value_name = "DIR", value_parser = path(), group = "withdrawal")]
+    #[arg(conflicts_with_all = ["validators", "compounding", "cancel"])]
+    split_keys_dir: Option<PathBuf>,
+    /// Indexes or public keys of the validators to split, with commas. Without it, the command lists them.
+    #[arg(long, value_name = "INDEXES", requires_all = ["split_keys_dir", "cluster"])]
+    split_validators: Vec<String>,
+    /// Read the password of the keystores from a text file instead of the terminal.
+    #[arg(long, value_name = "FILE", value_parser = path(), requires = "split_keys_dir")]
+    password_file: Option<PathBuf>,
+}
+
+impl SplitArguments {
+    /// Lets the node open the keystores, and prints its warnings. `None`: the keys are new.
+    pub(crate) async fn open(&self, node: &mut Client) -> anyhow::Result<Option<OpenKeystoresReply>> {
+        let Some(folder) = &self.split_keys_dir else { return Ok(None) };
+        let folder = std::path::absolute(folder)?.display().to_string();
+
+        // The first validator decides the withdrawal address.
+        let validator = match items(&self.split_validators).into_iter().next() {
+            Some(validator) => Some(node.stake(StakeRequest { validator }).await?.pubkey),
+            None => None,
+        };
+
+        let question = "Password of the keystores, or Enter if it is in their folder";
+        let has_input = self.password_file.is_some() || std::io::stdin().is_terminal();
+        let password = has_input.then(|| secret(self.password_file.as_deref(), question, "--password-file"));
+        let password = password.transpose()?;
+
+        let opened = node.open_keystores(OpenKeystoresRequest { folder, password, validator }).await?;
+        let warnings = opened.left_out.iter().chain(&opened.warning);
+        output::warnings(&Vec::from_iter(warnings.map(|warning| output::plain(warning))));
+        Ok(Some(opened))
+    }
+
+    /// The named validators. Prints those that stay.
+    pub(crate) fn choose(&self, opened: &OpenKeystoresReply) -> anyhow::Result<Vec<ValidatorPubkey>> {
+        let chosen = named(&items(&self.split_validators), &opened.validators)?;
+        for SplitValidator { index, .. } in opened.validators.iter().filter(|it| !chosen.contains(&it.pubkey)) {
+            output::stderr_line(format!("Validator {index} stays with your old validator client."));
+        }
+        Ok(chosen)
+    }
+}
+
+/// Public keys of exactly the validators with these names.
+fn named(names: &[String], available: &[SplitValidator]) -> anyhow::Result<Vec<ValidatorPubkey>> {
+    if available.is_empty() {
+        bail!("no validator of this folder can be split");
+    }
+
+    let list = Vec::from_iter(available.iter().map(|it| format!("  {}  {}", it.index, it.pubkey))).join("\n");
+    if names.is_empty() {
+        bail!("name the validators with --split-validators INDEXES. These can be split:\n{list}");
+    }
+
+    let chosen = Choice::read(names, |_| Ok(available.to_vec()));
+    let chosen = chosen.map_err(|error| anyhow::anyhow!("{error}. These can be split:\n{list}"))?.validators;
+    if let Some(other) = chosen.iter().find(|key| !available.iter().any(|it| it.pubkey == **key)) {
+        bail!("validator {other} is not among those that can be split:\n{list}");
+    }
+    Ok(chosen)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::ValidatorIndex;
+
+    use super::*;
+
+    #[test]
+    fn only_the_validators_that_the_owner_named_are_split() {
+        let key = |index: u8| ValidatorPubkey::new([index; 48]);
+        let folder = [0, 1, 10]
+            .map(|index| SplitValidator { pubkey: key(index), index: ValidatorIndex::new(index.into()) });
+        for (typed, expected) in [
+            ("0", Some(vec![key(0)])),
+            ("10, 0", Some(vec![key(10), key(0)])),
+            (&format!("1,{}", key(1)), Some(vec![key(1)])),
+            ("0,2", None),
+            ("", None),
+        ] {
+            assert_eq!(named(&items([typed]), &folder).ok(), expected, "{typed}");
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! `hearth doctor beacons`.
+
+use std::io::IsTerminal;
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::beacons::{FindBeaconsReply, FindBeaconsRequest, FoundBeacon, SearchHomeRequest};
+use hearth_api::client::Client;
+use hearth_api::error::UiError;
+use hearth_text::text;
+
+use crate::commands::status::beacon_state;
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth doctor beacons`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    /// Addresses to test. Default: the usual ports of this computer, Eth Docker and Dappnode
+    #[arg(value_name = "URL")]
+    urls: Vec<String>,
+    /// Search the home network as well. Ctrl-C stops the search
+    #[arg(long, conflicts_with = "urls")]
+    home: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let request = FindBeaconsRequest { urls: arguments.urls.clone() };
+        let mut node = arguments.node.connect().await?;
+        let mut reply = node.find_beacons(request).await?;
+        if arguments.home {
+            search_home(&mut node, &mut reply).await?;
+        }
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            output::line(describe(&reply, arguments));
+        }
+        Ok(if reply.found.is_empty() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    })
+}
+
+/// Searches the home network part by part, until it is complete.
+async fn search_home(node: &mut Client, reply: &mut FindBeaconsReply) -> Result<(), UiError> {
+    let mut checked = 0;
+    loop {
+        let part = node.search_home(SearchHomeRequest { checked }).await?;
+        reply.found.extend(part.found);
+        if std::io::stderr().is_terminal() {
+            output::stderr_line(format!("{} of {} addresses checked", part.checked, part.total));
+        }
+        if part.checked >= part.total || part.checked <= checked {
+            reply.looked_at.extend(part.networks);
+            return Ok(());
+        }
+        checked = part.checked;
+    }
+}
+
+fn describe(reply: &FindBeaconsReply, Arguments { urls, home, .. }: &Arguments) -> String {
+    if reply.found.is_empty() {
+        let next = if *home {
+            "\nA beacon node on another computer must accept connections from others (docs/install.md)."
+        } else if urls.is_empty() {
+            "\nTo search the home network as well, run: hearth doctor beacons --home"
+        } else {
+            ""
+        };
+        return format!(
+            "No beacon node answers at {}.{next}\n\n{}",
+            reply.looked_at.join(", "),
+            stack_advice()
+        );
+    }
+
+    let rows = reply.found.iter().map(row).collect::<Vec<_>>().join("\n");
+    if !urls.is_empty() {
+        return rows;
+    }
+
+    let mut advice = "To use clients that are yours, run: hearth config set beacon-nodes URL".to_owned();
+    if reply.found.iter().any(|found| found.execution_client.is_some()) {
+        advice += " --execution-client URL";
+    } else {
+        advice += "\n";
+        advice += &text!("stacks.noExecution");
+    }
+    format!("{rows}\n\n{advice}")
+}
+
+/// What to switch on so that a search finds the clients of Eth Docker or Dappnode.
+fn stack_advice() -> String {
+    [
+        text!("stacks.ethDocker"),
+        text!("stacks.ethDockerElsewhere"),
+        text!("stacks.dappnode"),
+        text!("stacks.keepPrivate"),
+    ]
+    .join("\n\n")
+}
+
+fn row(found: &FoundBeacon) -> String {
+    let mut facts = vec![beacon_state(found.state).to_owned()];
+    facts.extend(found.network.clone());
+    facts.extend(found.latency_ms.map(|ms| format!("{ms} ms")));
+    facts.extend(found.version.clone());
+    let error = found.error.as_ref().map(|error| format!("\n  {error}")).unwrap_or_default();
+    let execution =
+        found.execution_client.as_ref().map(|url| format!("\n  Execution client: {url}")).unwrap_or_default();
+    format!("{}  {}{execution}{error}", found.url, facts.join(" · "))
+}

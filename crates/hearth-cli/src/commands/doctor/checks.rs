@@ -1,0 +1,76 @@
+//! `hearth doctor`.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::checks::{Check, ChecksReply, ChecksRequest, Grade};
+
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::output;
+
+/// Exit code if a check found a problem that stops the node from working.
+const RED: u8 = 3;
+
+/// Options of `hearth doctor`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let reply = arguments.node.connect().await?.checks(ChecksRequest {}).await?;
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            output::line(text(&reply));
+        }
+        let red = reply.checks.iter().any(|check| check.grade == Grade::Red);
+        Ok(if red { ExitCode::from(RED) } else { ExitCode::SUCCESS })
+    })
+}
+
+fn text(reply: &ChecksReply) -> String {
+    reply.checks.iter().map(row).collect::<Vec<_>>().join("\n")
+}
+
+fn row(check: &Check) -> String {
+    let grade = match check.grade {
+        Grade::Good => "good  ",
+        Grade::Unknown => "?     ",
+        Grade::Amber => "better",
+        Grade::Red => "STOP  ",
+    };
+    let Check { title, found, why, remedy, .. } = check;
+    let more = remedy.as_ref().map(|remedy| {
+        let indent = " ".repeat(23);
+        format!("\n{indent}{why}\n{indent}What to do: {remedy}")
+    });
+    format!("{grade}  {title:<13}  {found}{}", more.unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::view::NodeView;
+    use hearth_status::{Machine, checks};
+
+    use super::*;
+
+    #[test]
+    fn row_has_advice_only_if_there_is_something_to_do() {
+        let machine = Machine { clock_offset_ms: Some(12), ..Machine::default() };
+        let text = text(&ChecksReply { checks: checks(&NodeView::default(), &machine) });
+        assert!(
+            text.starts_with(
+                "good    Clock          12 ms behind, according to time servers on the internet.\n\
+             STOP    Beacon node    No beacon node is set.\n\
+             \u{20}                      This node uses it to follow the chain and to submit signatures.\n\
+             \u{20}                      What to do: Choose a beacon node in the settings.\n\
+             ?       Reachability   This is checked when your node is in a cluster.\n"
+            ),
+            "{text}"
+        );
+    }
+}

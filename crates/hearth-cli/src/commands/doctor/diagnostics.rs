@@ -1,0 +1,100 @@
+//! `hearth doctor report`: a report for people who help, without secrets and addresses. It is never sent.
+
+mod collect;
+mod redact;
+
+use std::io::{Cursor, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::{Context, bail};
+use clap::Args;
+use hearth_files::write::create;
+use jiff::Zoned;
+use zip::ZipWriter;
+use zip::write::SimpleFileOptions;
+
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::given::path;
+use crate::output;
+use collect::{ReportFile, collect};
+
+/// Options of `hearth doctor report`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// New zip file. Default: hearth-report-TIME.zip in the current folder
+    #[arg(value_parser = path())]
+    file: Option<PathBuf>,
+    /// Print the content of the report, and write no file.
+    #[arg(long, conflicts_with = "file")]
+    preview: bool,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let files = collect(&arguments.node).await?;
+        let usual = || PathBuf::from(format!("hearth-report-{}.zip", Zoned::now().strftime("%Y%m%d-%H%M%S")));
+        let path = (!arguments.preview).then(|| arguments.file.clone().unwrap_or_else(usual));
+        if let Some(path) = &path {
+            write(path, &files)?;
+        }
+        if arguments.node.json {
+            let file = path.map(|path| path.display().to_string());
+            print_json(&serde_json::json!({ "file": file, "files": files }));
+        } else if let Some(path) = path {
+            let names: Vec<_> = files.iter().map(|file| file.name).collect();
+            output::line(format!(
+                "Wrote {} with {}.\nSecrets, keys and addresses are replaced. Read the files before you send them.",
+                path.display(),
+                names.join(", ")
+            ));
+        } else {
+            files.iter().for_each(|ReportFile { name, text }| output::line(format!("=== {name}\n{text}\n")));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+fn write(path: &Path, files: &[ReportFile]) -> anyhow::Result<()> {
+    match create(path, &archive(files)?, 0o600) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            bail!("{} already exists and was not changed", path.display())
+        }
+        written => written.with_context(|| format!("cannot write {}", path.display())),
+    }
+}
+
+fn archive(files: &[ReportFile]) -> anyhow::Result<Vec<u8>> {
+    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
+    for ReportFile { name, text } in files {
+        zip.start_file(*name, SimpleFileOptions::default())?;
+        zip.write_all(text.as_bytes())?;
+    }
+    Ok(zip.finish()?.into_inner())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read;
+
+    use zip::ZipArchive;
+
+    use super::*;
+
+    #[test]
+    fn report_has_its_files_and_replaces_no_other() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("report.zip");
+        let file = |name, text: &str| ReportFile { name, text: text.to_owned() };
+        write(&path, &[file("about.txt", "Hearth 1.2.3"), file("log.txt", "é\n")]).unwrap();
+        let mut report = ZipArchive::new(std::fs::File::open(&path).unwrap()).unwrap();
+        let mut text = String::new();
+        report.by_name("log.txt").unwrap().read_to_string(&mut text).unwrap();
+        assert_eq!((report.len(), text.as_str()), (2, "é\n"));
+        let refused = write(&path, &[]).unwrap_err().to_string();
+        assert!(refused.ends_with("already exists and was not changed"), "{refused}");
+    }
+}

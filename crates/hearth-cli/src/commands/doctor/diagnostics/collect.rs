@@ -1,0 +1,215 @@
+//! Content of a report: facts from the running node, or from its files while it does not run.
+
+use std::path::Path;
+use std::time::Duration;
+
+use hearth_api::client::Client;
+use hearth_api::cluster::{ClusterReply, ClusterRequest};
+use hearth_api::commands::{AlertsReply, AlertsRequest, StatusRequest};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::logs::{LogLine, LogsRequest};
+use hearth_api::view::NodeView;
+use hearth_settings::{Settings, read_text};
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+use sysinfo::{MemoryRefreshKind, RefreshKind, System};
+use tokio::time::timeout;
+
+use crate::node::{NodeArguments, log_file};
+use super::redact::Redactor;
+
+/// Size of the log in a report.
+const LOG_BYTES: usize = 1 << 20;
+/// Number of ended alerts in a report.
+const PAST_ALERTS: u32 = 50;
+/// Time limit for a node that responds slowly. The report then has what arrived before.
+const TIMEOUT: Duration = Duration::from_secs(20);
+/// Fewest digits of a validator's index that are replaced. Shorter numbers occur with other meanings.
+const INDEX_DIGITS: usize = 5;
+
+const PLACEHOLDERS: &str = "\
+Placeholders such as ip-1 or address-2 replace addresses, hosts, keys and the user's name. Equal values have the
+same placeholder. Names of clusters and operators stay. Slots stay as well, and with the slot of a block, everyone
+can find its validator.";
+
+/// File of a report.
+#[derive(Serialize)]
+pub(super) struct ReportFile {
+    pub(super) name: &'static str,
+    pub(super) text: String,
+}
+
+/// Facts from the node.
+#[derive(Default)]
+struct Found {
+    view: Option<NodeView>,
+    clusters: Vec<ClusterReply>,
+    alerts: AlertsReply,
+    log: Vec<LogLine>,
+}
+
+/// Collects the report of a node and replaces secrets and addresses in it.
+pub(super) async fn collect(node: &NodeArguments) -> anyhow::Result<Vec<ReportFile>> {
+    let folder = node.folder();
+    let mut found = Found::default();
+    let late = |_| Err(UiError::new(ErrorCode::TimedOut, None));
+    let problem = timeout(TIMEOUT, found.ask(node)).await.unwrap_or_else(late).err();
+    if found.log.is_empty() {
+        found.log = log_file::last_lines(&log_file::path(&folder)).unwrap_or_default();
+    }
+    let mut redactor = Redactor::new(&known(std::env::home_dir().as_deref(), &found.clusters))?;
+    // Whole keys first, so that their short forms in the log get the same placeholders.
+    for validator in found.clusters.iter().flat_map(|cluster| &cluster.validators) {
+        redactor.text(&validator.pubkey.to_string());
+    }
+    let mut view = found.view.unwrap_or_default();
+    let about = about(&folder, &view.node.version, problem);
+    let checks = std::mem::take(&mut view.checks);
+    view.alerts.clear();
+    let log: Vec<_> = found.log.iter().map(log_line).collect();
+    Ok(vec![
+        ReportFile { name: "about.txt", text: redactor.text(&about) },
+        ReportFile { name: "settings.json", text: json(&mut redactor, &settings(&folder))? },
+        ReportFile { name: "status.json", text: json(&mut redactor, &view)? },
+        ReportFile { name: "checks.json", text: json(&mut redactor, &checks)? },
+        ReportFile { name: "alerts.json", text: json(&mut redactor, &found.alerts)? },
+        ReportFile { name: "log.txt", text: redactor.text(&log.join("\n")) },
+    ])
+}
+
+impl Found {
+    /// Keeps what has arrived if the node stops responding.
+    async fn ask(&mut self, node: &NodeArguments) -> Result<(), UiError> {
+        let mut node = node.connect().await?;
+        let view = node.status(StatusRequest {}).await?;
+        let clusters: Vec<_> = view.clusters.iter().map(|cluster| cluster.id).collect();
+        self.view = Some(view);
+        for cluster in clusters {
+            // A cluster that still starts has no details.
+            self.clusters.extend(node.cluster(ClusterRequest { cluster: Some(cluster) }).await.ok());
+        }
+        self.alerts = node.alerts(AlertsRequest { past: PAST_ALERTS }).await?;
+        self.latest_lines(&mut node).await
+    }
+
+    async fn latest_lines(&mut self, node: &mut Client) -> Result<(), UiError> {
+        let mut before = None;
+        let mut bytes = 0_usize;
+        loop {
+            let request = LogsRequest { before, limit: Some(u32::MAX), ..LogsRequest::default() };
+            let reply = node.logs(request).await?;
+            before = reply.lines.first().map(|line| line.number);
+            bytes = reply.lines.iter().fold(bytes, |bytes, line| bytes.saturating_add(line.bytes()));
+            drop(self.log.splice(..0, reply.lines));
+            if !reply.more || before.is_none() || bytes > LOG_BYTES {
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Texts to replace that have no form of their own.
+fn known(home: Option<&Path>, clusters: &[ClusterReply]) -> Vec<(String, String)> {
+    let validators = clusters.iter().flat_map(|cluster| &cluster.validators);
+    let indexes = validators.filter_map(|validator| validator.index).map(|index| index.to_string());
+    let long = indexes.filter(|index| index.len() >= INDEX_DIGITS);
+    let mut known: Vec<_> =
+        long.zip(1..).map(|(index, n): (_, u32)| (index, format!("validator-{n}"))).collect();
+    if let Some((home, user)) = home.and_then(|home| Some((home.to_str()?, home.file_name()?.to_str()?))) {
+        // A service of its own user has the name of the program.
+        if user != "hearth" {
+            known.extend(['/', '\\'].map(|mark| (format!("{mark}{user}"), format!("{mark}user"))));
+        }
+        known.push((home.to_owned(), "~".to_owned()));
+    }
+    known
+}
+
+/// Settings in the file without comments and names of validators.
+fn settings(folder: &Path) -> Value {
+    let text = read_text(folder).unwrap_or_default();
+    match (toml::from_str::<Value>(&text), Settings::load(folder)) {
+        (Ok(mut settings), Ok(_)) => {
+            if let Some(settings) = settings.as_object_mut() {
+                settings.remove("labels");
+                // It may look like a name.
+                if let Some(token) = settings.get_mut("validator-api-token") {
+                    *token = "…".into();
+                }
+            }
+            settings
+        }
+        (_, Err(error)) => Value::String(error.to_string()),
+        (Err(error), _) => Value::String(error.message().to_owned()),
+    }
+}
+
+fn about(folder: &Path, version: &str, problem: Option<UiError>) -> String {
+    let memory = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
+    let memory = System::new_with_specifics(memory).map_or(0, |system| system.total_memory() >> 20);
+    let processors = std::thread::available_parallelism().map_or(0, usize::from);
+    let node = match problem {
+        Some(UiError { message, details, .. }) => {
+            format!("{version} {message} {}", details.unwrap_or_default())
+        }
+        None => version.to_owned(),
+    };
+    let lines = [
+        ("program", env!("CARGO_PKG_VERSION").to_owned()),
+        ("node", node.trim().to_owned()),
+        ("system", System::long_os_version().unwrap_or_default()),
+        ("kernel", System::kernel_version().unwrap_or_default()),
+        ("processors", format!("{processors}, {}", std::env::consts::ARCH)),
+        ("memory", format!("{memory} MiB")),
+        ("data folder", folder.display().to_string()),
+        ("made", Timestamp::now().strftime("%Y-%m-%d %H:%M:%S UTC").to_string()),
+    ];
+    let lines: Vec<_> = lines.iter().map(|(name, value)| format!("{name:<12}{value}")).collect();
+    format!("Report of a Hearth node\n\n{}\n\n{PLACEHOLDERS}\n", lines.join("\n"))
+}
+
+fn log_line(line: &LogLine) -> String {
+    let LogLine { at_ms, level, component, message, fields, .. } = line;
+    let at = i64::try_from(*at_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok()).unwrap_or_default();
+    format!("{at:.3} {:<5} {component} {message} {fields}", level.name().to_uppercase())
+}
+
+fn json(redactor: &mut Redactor, value: &impl Serialize) -> anyhow::Result<String> {
+    let mut value = serde_json::to_value(value)?;
+    redactor.json(&mut value);
+    Ok(serde_json::to_string_pretty(&value)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_are_shown_without_secrets_comments_and_names() {
+        let folder = tempfile::tempdir().unwrap();
+        let label = format!("[labels]\n0x{} = 'Maya and Sam'", "8d".repeat(48));
+        let text = "# paid by Maya\nbeacon-nodes = ['http://maya:hunter2@nas.example:5052/t0ken']\nquic = false\n\
+                    validator-api-token = 'maya-and-sam-are-here'\n[peers]\n2 = ['home.example:3610']\n";
+        std::fs::write(folder.path().join("settings.toml"), format!("{text}{label}")).unwrap();
+        let mut redactor = Redactor::new(&[]).unwrap();
+        let shown: Value =
+            serde_json::from_str(&json(&mut redactor, &settings(folder.path())).unwrap()).unwrap();
+        let expected = serde_json::json!({
+            "beacon-nodes": ["http://…@host-1:5052/…"], "quic": false, "peers": {"2": ["host-2:3610"]},
+            "validator-api-token": "…",
+        });
+        assert_eq!(shown, expected);
+
+        std::fs::write(folder.path().join("settings.toml"), "beacon-nodes = 'http://maya:hunter2@a\n").unwrap();
+        let shown = json(&mut redactor, &settings(folder.path())).unwrap();
+        assert!(shown.contains("line 1") && !shown.contains("hunter2"), "{shown}");
+    }
+
+    #[test]
+    fn home_folder_and_user_name_are_replaced() {
+        let known = known(Some(Path::new("/home/maya")), &[]);
+        let mut redactor = Redactor::new(&known).unwrap();
+        assert_eq!(redactor.text("/home/maya/hearth /media/maya/stick"), "~/hearth /media/user/stick");
+    }
+}

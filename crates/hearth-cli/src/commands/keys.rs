@@ -1,0 +1,347 @@
+//! `hearth keys`: custody of the key shares, and changes of who holds them.
+
+pub(crate) mod combine;
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use hearth_api::commands::StatusRequest;
+use hearth_api::keys::{
+    ConfirmClientRequest, ConfirmLostShareRequest, DestroyOldSharesReply, DestroyOldSharesRequest,
+    KeyGeneration, KeySwitch, KeysReply, KeysRequest, OldKeyShare, OperatorKeyFacts,
+};
+use hearth_api::view::NodeState;
+
+use crate::commands::cluster::key_change;
+use crate::commands::cluster::key_change::Change;
+use crate::node::which::ClusterArguments;
+use crate::words::{moment, now_ms};
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth keys`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+/// Subcommands of `hearth keys`. Without one, the command shows where the key shares are.
+#[derive(Subcommand)]
+enum Command {
+    /// Replace an operator by a new one. The operator that leaves takes no part.
+    Replace {
+        /// Number of the operator that leaves.
+        operator: u8,
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Remove operators. They take no part.
+    Remove {
+        /// Numbers of the operators that leave.
+        #[arg(required = true)]
+        operators: Vec<u8>,
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Add an operator.
+    Add {
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Create new key shares for the same operators.
+    Renew {
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Accept an invitation to a change of a cluster.
+    Accept {
+        /// The link, in quotes.
+        link: String,
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Continue with a change that you have planned or accepted.
+    Continue {
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Cancel a change before its key ceremony ends. The cluster continues with the old key shares.
+    Cancel {
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Confirm that your validator client has no old key shares. The new ones wait for that.
+    ClientCleared,
+    /// Confirm that the old key share of another operator is lost forever. The new ones do not wait for it.
+    Lost {
+        /// Number of the operator.
+        operator: u8,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Destroy your replaced key shares, with their passwords and the backups that Hearth finds.
+    DestroyOld {
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let cluster = arguments.which.of(&mut node).await?;
+        let json = arguments.node.json;
+        let plan = |leaving: &[u8], joins| Change::Plan { cluster, leaving: leaving.to_vec(), joins };
+        let (change, options) = match &arguments.command {
+            None => {
+                // Requested first, because the node may open its clusters between the two replies.
+                let state = node.status(StatusRequest {}).await?.node.state;
+                let keys = node.keys(KeysRequest { cluster }).await?;
+                if json {
+                    print_json(&keys)
+                } else {
+                    output::line(starting_text(&keys, &state).unwrap_or_else(|| text(&keys, now_ms())))
+                }
+                return Ok(ExitCode::SUCCESS);
+            }
+            Some(Command::Cancel { yes }) => return key_change::cancel(&mut node, *yes, json).await,
+            Some(Command::ClientCleared) => {
+                let keys = node.confirm_client(ConfirmClientRequest { cluster }).await?;
+                if json {
+                    print_json(&keys)
+                } else {
+                    output::line(text(&keys, now_ms()))
+                }
+                return Ok(ExitCode::SUCCESS);
+            }
+            Some(Command::Lost { operator, yes }) => {
+                if !yes && !agreed(&lost_question(*operator), "lost") {
+                    output::stderr_line("Nothing has changed.");
+                    return Ok(ExitCode::FAILURE);
+                }
+                let request = ConfirmLostShareRequest { cluster, operator: *operator, confirmed: true };
+                let keys = node.confirm_lost_share(request).await?;
+                if json {
+                    print_json(&keys)
+                } else {
+                    output::line(text(&keys, now_ms()))
+                }
+                return Ok(ExitCode::SUCCESS);
+            }
+            Some(Command::DestroyOld { yes }) => {
+                let question = "Destroy your old key shares? It cannot be undone. Type destroy to continue:";
+                if !yes && !agreed(question, "destroy") {
+                    output::stderr_line("Nothing has changed.");
+                    return Ok(ExitCode::FAILURE);
+                }
+                let request = DestroyOldSharesRequest { cluster, confirmed: true };
+                let reply = node.destroy_old_shares(request).await?;
+                if json {
+                    print_json(&reply)
+                } else {
+                    output::line(destroyed_text(&reply))
+                }
+                return Ok(ExitCode::SUCCESS);
+            }
+            Some(Command::Replace { operator, options }) => (plan(&[*operator], true), options),
+            Some(Command::Remove { operators, options }) => (plan(operators, false), options),
+            Some(Command::Add { options }) => (plan(&[], true), options),
+            Some(Command::Renew { options }) => (plan(&[], false), options),
+            Some(Command::Accept { link, options }) => (Change::Accept(link.clone()), options),
+            Some(Command::Continue { options }) => (Change::Continue, options),
+        };
+        key_change::run(&mut node, change, options, json).await
+    })
+}
+
+/// Replaces the list while the node opens its clusters, because it does not know their key shares yet.
+fn starting_text(keys: &KeysReply, state: &NodeState) -> Option<String> {
+    match state {
+        NodeState::Starting { waiting_for } if keys.shares.is_empty() && keys.operator_key.is_none() => {
+            Some(format!(
+                "The node is starting: {waiting_for}. It lists the key shares once it has opened its clusters."
+            ))
+        }
+        _ => None,
+    }
+}
+
+fn text(keys: &KeysReply, now_ms: u64) -> String {
+    match &keys.operator_key {
+        None => shares_text(keys, now_ms),
+        Some(key) if keys.shares.is_empty() => operator_text(key, now_ms),
+        Some(key) => format!("{}\n\n{}", shares_text(keys, now_ms), operator_text(key, now_ms)),
+    }
+}
+
+fn operator_text(key: &OperatorKeyFacts, now_ms: u64) -> String {
+    let when = |ms| moment(ms, now_ms);
+    let backup = match (key.backed_up_ms.map(when), key.tested_ms.map(when)) {
+        (None, _) => "no backup is known. Make one: hearth backup create FILE".to_owned(),
+        (Some(made), None) => format!("last backup: {made}. Test it: hearth backup test FILE"),
+        (Some(made), Some(tested)) => format!("last backup: {made}, last tested: {tested}"),
+    };
+    format!(
+        "SSV operator key in {}\n  opens only on this computer, and can never be replaced\n  {backup}",
+        key.folder
+    )
+}
+
+fn shares_text(keys: &KeysReply, now_ms: u64) -> String {
+    let when = |ms: Option<u64>| ms.map_or_else(|| "never".to_owned(), |ms| moment(ms, now_ms));
+    let opens = match (keys.sealed, keys.in_keychain) {
+        (true, true) => "only on this computer, with a key in the keychain of the system",
+        (true, false) => "only on this computer",
+        (false, _) => "with passwords in files next to them",
+    };
+    let mut lines = vec![
+        format!("Key shares of {} in {}", output::counted(keys.shares.len(), "validator"), keys.folder),
+        format!("  open {opens}"),
+        format!("  last backup: {}, last tested: {}", when(keys.backed_up_ms), when(keys.tested_ms)),
+    ];
+    lines.extend(keys.backups.iter().map(|path| format!("  backup: {path}")));
+    lines.extend(keys.switch.as_ref().map(switch_text));
+    lines.extend(keys.earlier.iter().map(|generation| generation_text(generation, now_ms)));
+    lines.join("\n")
+}
+
+fn switch_text(switch: &KeySwitch) -> String {
+    let waits = numbers(&switch.awaited);
+    if switch.client_has_old {
+        return "\nNew key shares are ready. Remove the old ones from your validator client. Then: hearth keys \
+                client-cleared"
+            .into();
+    }
+    match (switch.agreed, switch.awaited.is_empty()) {
+        (true, _) => "\nNew key shares replace these within 15 minutes.".into(),
+        (false, true) => "\nNew key shares are ready. The operators agree on the time of the change.".into(),
+        (false, false) => format!("\nNew key shares are ready. They wait for operator {waits}."),
+    }
+}
+
+fn generation_text(generation: &KeyGeneration, now_ms: u64) -> String {
+    let KeyGeneration { replaced_ms, needed, alive, awaited, own, unstopped, .. } = generation;
+    let state = match generation.left() {
+        0 => format!("worthless: at most {alive} exist, and {needed} are needed to sign"),
+        left => format!(
+            "{alive} can exist, and {needed} are enough to sign, so {} must still destroy theirs (operator {})",
+            output::counted(left.into(), "operator"),
+            numbers(awaited)
+        ),
+    };
+    let own = match own {
+        OldKeyShare::Stopped => "\n  Yours still exists. To destroy it: hearth keys destroy-old",
+        OldKeyShare::Destroyed => "\n  Yours is destroyed.",
+        OldKeyShare::None => "",
+    };
+    let waits = unstopped.iter().map(|operator| {
+        format!(
+            "\n  The new ones wait for operator {operator} to stop the old one. If that operator never \
+             returns: hearth keys lost {operator}"
+        )
+    });
+    let waits: String = waits.collect();
+    format!("\nOld key shares, replaced {}: {state}.{own}{waits}", moment(*replaced_ms, now_ms))
+}
+
+fn lost_question(operator: u8) -> String {
+    format!(
+        "If the computer of operator {operator} is only off or asleep, wait until it is back. Its node then \
+         changes to the new key shares by itself.\nIs its old key share lost forever, on every computer and in \
+         every backup? If it signs again, the validators can be slashed. Type lost to confirm:"
+    )
+}
+
+fn destroyed_text(reply: &DestroyOldSharesReply) -> String {
+    let mut lines = vec!["Your old key shares are destroyed. The other operators are told.".to_owned()];
+    lines.extend(reply.backups.iter().map(|path| format!("  deleted backup: {path}")));
+    lines.extend(reply.left.iter().map(|path| format!("  delete this backup yourself: {path}")));
+    lines.push("Delete all copies that Hearth does not know, such as backups on other disks.".into());
+    lines.join("\n")
+}
+
+fn numbers(operators: &[u8]) -> String {
+    operators.iter().map(u8::to_string).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::keys::KeyShare;
+    use hearth_types::{ClusterId, ValidatorPubkey};
+
+    use super::*;
+
+    #[test]
+    fn node_that_opens_its_clusters_has_no_list_yet() {
+        let starting = NodeState::Starting { waiting_for: "opening the key shares".into() };
+        let validator = ValidatorPubkey::new([1; 48]);
+        let share = ValidatorPubkey::new([2; 48]);
+        let known = KeysReply { shares: vec![KeyShare { validator, share }], ..KeysReply::default() };
+        let text = starting_text(&KeysReply::default(), &starting).unwrap();
+        assert!(text.contains("starting: opening the key shares."), "{text}");
+        assert_eq!(starting_text(&known, &starting), None, "it waits for its beacon node");
+        assert_eq!(starting_text(&KeysReply::default(), &NodeState::Running), None, "it has no cluster");
+    }
+
+    #[test]
+    fn operator_key_is_listed_with_and_without_a_cluster() {
+        let mut keys = KeysReply { operator_key: Some(OperatorKeyFacts::default()), ..KeysReply::default() };
+        let alone = text(&keys, 0);
+        assert!(alone.starts_with("SSV operator key") && alone.contains("hearth backup create"), "{alone}");
+        keys.shares
+            .push(KeyShare { validator: ValidatorPubkey::new([1; 48]), share: ValidatorPubkey::new([2; 48]) });
+        let both = text(&keys, 0);
+        assert!(both.starts_with("Key shares of") && both.ends_with(&alone), "{both}");
+    }
+
+    #[test]
+    fn old_key_shares_are_counted_until_they_are_worthless() {
+        let generation = |alive, awaited: &[u8], own| KeyGeneration {
+            cluster: ClusterId::new([1; 32]),
+            replaced_ms: 0,
+            operators: 4,
+            needed: 3,
+            alive,
+            awaited: awaited.to_vec(),
+            own,
+            backups: Vec::new(),
+            duties: 8,
+            unstopped: Vec::new(),
+        };
+        let text = |generation: &KeyGeneration| generation_text(generation, 0);
+        let first = text(&generation(4, &[1, 3, 4], OldKeyShare::Stopped));
+        assert!(first.contains("2 operators must still destroy theirs (operator 1, 3, 4)"), "{first}");
+        assert!(first.contains("hearth keys destroy-old") && !first.contains("hearth keys lost"));
+        let blocked = KeyGeneration { unstopped: vec![3], ..generation(4, &[1, 3], OldKeyShare::Stopped) };
+        assert!(text(&blocked).contains("hearth keys lost 3"));
+        assert!(lost_question(3).contains("operator 3 is only off or asleep, wait"), "it may return");
+        let second = text(&generation(3, &[3, 4], OldKeyShare::Destroyed));
+        assert!(
+            second.contains("to sign, so one operator must still destroy theirs (operator 3, 4)."),
+            "{second}"
+        );
+        let last = text(&generation(2, &[4], OldKeyShare::Destroyed));
+        assert!(last.contains("worthless: at most 2 exist") && last.contains("Yours is destroyed"), "{last}");
+    }
+
+    #[test]
+    fn change_says_what_it_waits_for() {
+        let switch = |agreed, awaited: &[u8], client_has_old| {
+            let cluster = ClusterId::new([1; 32]);
+            switch_text(&KeySwitch { cluster, agreed, awaited: awaited.to_vec(), client_has_old })
+        };
+        assert!(switch(false, &[2], true).contains("hearth keys client-cleared"));
+        assert!(switch(false, &[2, 3], false).contains("wait for operator 2, 3"));
+        assert!(switch(true, &[], false).contains("15 minutes"));
+    }
+}

@@ -1,0 +1,406 @@
+//! `hearth run`.
+
+use std::io::IsTerminal;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use anyhow::Context;
+use clap::builder::FalseyValueParser;
+use clap::{Args, ValueEnum};
+use hearth_api::view::Mode;
+use hearth_cluster::KeyGuardError;
+use hearth_home::folder::{FolderError, cluster_folders};
+use hearth_home::{DEMO_PREFIX, Installation};
+use hearth_monitor::{NodeEvent, Observer};
+use hearth_node::{Control, LeaderMismatchPolicy, RunError, Updates};
+use hearth_obol_node::ObolError;
+use hearth_settings::Settings;
+use hearth_types::typed::items;
+use hearth_types::{ClusterId, UnixMillis};
+use hearth_update::Next;
+use tokio_util::sync::CancellationToken;
+
+use crate::data_folder::{data_folder, new_folder, no_cluster};
+use crate::given::{FreeText, path, socket};
+use crate::installation::{after_sudo, installation};
+use crate::keychain::{place_secret, unlock_when_open};
+use crate::logging;
+use crate::logging::LogArguments;
+use crate::output;
+use crate::relay_options::RelayArguments;
+use crate::run_again::{path_of_this_program, run_again, this_program};
+use crate::service::{Start, prepare_start};
+use crate::signals::{stop_requested, survive_hangups};
+use crate::commands::internal::signer::signer_program;
+use crate::verify_options::VerifyArguments;
+
+/// Options of `hearth run`. They override `settings.toml` in the data folder.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Data folder of the node. Default: hearth, or that of the app if there is none here
+    ///
+    /// Each folder in clusters/ in it holds another cluster of this node. Set the addresses of such a cluster
+    /// in its own settings.toml, not with --p2p-tcp-address, --peer or --validator-api-address.
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
+    /// Beacon nodes in order of preference, such as http://127.0.0.1:5052.
+    #[arg(
+        long = "beacon-node",
+        visible_alias = "beacon-node-endpoints",
+        num_args = 1..,
+        value_name = "URL"
+    )]
+    beacon_nodes: Vec<String>,
+    /// Further beacon nodes after those of --beacon-node, as in Charon.
+    #[arg(long = "fallback-beacon-node-endpoints", hide = true, num_args = 1.., value_name = "URL")]
+    fallback_beacon_nodes: Vec<String>,
+    /// Address for connections from other operators, such as 0.0.0.0:3610.
+    #[arg(long, num_args = 1.., value_name = "IP:PORT")]
+    p2p_tcp_address: Vec<String>,
+    /// Address of another operator, by operator number, such as 2=192.168.1.20:3610.
+    #[arg(long = "peer", num_args = 1.., value_name = "NUMBER=ADDRESS")]
+    peers: Vec<String>,
+    #[command(flatten)]
+    relays: RelayArguments,
+    /// Address for Prometheus metrics, such as 127.0.0.1:3620. Default: off
+    #[arg(long, value_name = "IP:PORT", value_parser = socket)]
+    monitoring_address: Option<SocketAddr>,
+    /// Address for a validator client on this computer, such as 127.0.0.1:3600. Default: off
+    ///
+    /// The validator client then holds the key shares, and the node does not open them.
+    #[arg(long, value_name = "IP:PORT", value_parser = socket)]
+    validator_api_address: Option<SocketAddr>,
+    /// Service where operators of Charon leave partial signatures for exits, deposits and fee recipients, such
+    /// as https://api.obol.tech/v1. Default: off
+    ///
+    /// The node sends its own partial signatures there, with the cluster lock.
+    #[arg(long, value_name = "URL")]
+    obol_api: Option<String>,
+    /// Text in the blocks that this node proposes, at most 32 bytes. Default: Hearth
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true, value_parser = FreeText)]
+    graffiti: Option<String>,
+    /// Use blocks of builders (MEV) if they pay more than your own.
+    ///
+    /// The beacon node must know the builders. All operators should use this option or none, because a node
+    /// without it does not support such blocks of others.
+    #[arg(long, visible_alias = "builder-api")]
+    builders: bool,
+    /// Attest as soon as the slot's block has arrived, instead of a third into the slot.
+    #[arg(long)]
+    early_votes: bool,
+    /// Name that the other operators see, at most 32 bytes.
+    #[arg(long, allow_hyphen_values = true, value_parser = FreeText)]
+    nickname: Option<String>,
+    /// Time servers that check the clock, such as pool.ntp.org, or off for none. Default: public servers
+    #[arg(long, num_args = 1.., value_name = "HOST")]
+    time_servers: Vec<String>,
+    /// Response to a leader that proposes a source or target that your beacon nodes do not see. Default: refuse
+    #[arg(long, value_name = "WHAT")]
+    if_leader_differs: Option<IfLeaderDiffers>,
+    /// Start without a cluster or beacon node, and wait until they are set up. Creates the data folder.
+    #[arg(long)]
+    wait_for_cluster: bool,
+    /// Do not look for releases of Hearth, and never replace this program.
+    #[arg(long, env = "HEARTH_NO_UPDATES", value_parser = FalseyValueParser::new())]
+    no_updates: bool,
+    /// Print each event of a duty as a JSON line.
+    #[arg(long)]
+    events: bool,
+    /// Keep and respect charon-enr-private-key.lock, which shows that a program uses the node key. Default:
+    /// true
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]
+    private_key_file_lock: Option<bool>,
+    /// Service that starts this node: session (the app) or system (a service of a package).
+    #[arg(long, hide = true, env = "HEARTH_KEPT_RUNNING_BY")]
+    kept_running_by: Option<String>,
+    /// The owner did not request this start, so a stopped node stays stopped.
+    #[arg(long, hide = true, env = "HEARTH_AUTOMATIC_START", value_parser = FalseyValueParser::new())]
+    automatic_start: bool,
+    /// Keep the key shares in this process, on systems that allow no second one.
+    #[arg(long, hide = true, env = "HEARTH_SIGNER_IN_NODE", value_parser = FalseyValueParser::new())]
+    signer_in_node: bool,
+    /// A temporary demo starts this node. It is a practice node, and ends with its standard input.
+    #[arg(long, hide = true, env = "HEARTH_IN_DEMO", value_parser = FalseyValueParser::new())]
+    in_demo: bool,
+    #[command(flatten)]
+    verify: VerifyArguments,
+    #[command(flatten)]
+    log: LogArguments,
+}
+
+/// Values of `--if-leader-differs`.
+#[derive(Clone, Copy, ValueEnum)]
+enum IfLeaderDiffers {
+    /// Do not support the proposal until a beacon node sees the same.
+    Refuse,
+    /// Support the proposal, except for the first attestation after a start or a missed epoch.
+    Follow,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let given = arguments.data_dir.as_deref();
+    // Before the log, whose file may be in the new folder.
+    let data_dir = if arguments.wait_for_cluster { created(new_folder(given))? } else { data_folder(given) };
+    logging::start_for_node(&arguments.log)?;
+    if arguments.in_demo {
+        let is_of_demo = data_dir.iter().any(|name| name.to_string_lossy().starts_with(DEMO_PREFIX));
+        anyhow::ensure!(
+            is_of_demo,
+            "{} belongs to no demo. Remove HEARTH_IN_DEMO or --in-demo",
+            data_dir.display()
+        );
+        end_with_input();
+    }
+    let mode = mode(arguments.kept_running_by.as_deref());
+    let Some(start) = prepare_start(&data_dir, mode, arguments.automatic_start)? else {
+        return Ok(ExitCode::SUCCESS);
+    };
+    let updates = this_program(path_of_this_program(), &data_dir, arguments.no_updates || arguments.in_demo);
+    with_updates(updates, |control| run_node(arguments, &data_dir, start, control))
+}
+
+/// Ends this process with its standard input, so that a killed demo leaves no node.
+fn end_with_input() {
+    std::thread::spawn(|| {
+        let _ended = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+        std::process::exit(0);
+    });
+}
+
+/// Creates a data folder, unless something is at its path.
+fn created(folder: PathBuf) -> anyhow::Result<PathBuf> {
+    if folder.symlink_metadata().is_err() {
+        Installation::make(Some(&folder)).with_context(|| {
+            format!("cannot create the data folder {}. Name another one with --data-dir", folder.display())
+        })?;
+    }
+    Ok(folder)
+}
+
+/// Runs a node. Then runs the program again if its file has changed. `None`: the program is not updated.
+fn with_updates(
+    updates: Option<Updates>,
+    node: impl FnOnce(Control) -> anyhow::Result<ExitCode>,
+) -> anyhow::Result<ExitCode> {
+    let Some(updates) = updates else { return node(CancellationToken::new().into()) };
+    if updates.start() == Next::RunAgain {
+        return run_again(&updates);
+    }
+    let control = Control { updates: Some(updates.clone()), ..Control::default() };
+    let outcome = node(control.clone());
+    let failure = outcome.as_ref().err().filter(|error| !is_of_surroundings(error));
+    let failure = failure.map(|error| format!("{error:#}"));
+    let next = updates.end(failure.as_deref());
+    if next == Next::RunAgain && !control.stop.is_cancelled() { run_again(&updates) } else { outcome }
+}
+
+/// Whether another process, the disk or the beacon nodes stopped the node. An older version would stop as well.
+fn is_of_surroundings(error: &anyhow::Error) -> bool {
+    let Some(error) = error.downcast_ref::<RunError>() else { return false };
+    matches!(
+        error,
+        RunError::Folder(FolderError::InUse(_))
+            | RunError::Obol(
+                ObolError::KeyInUse(KeyGuardError::InUse { .. })
+                    | ObolError::CopyRuns(_)
+                    | ObolError::Unreadable(_)
+            )
+            | RunError::Beacon(_)
+            | RunError::Unreadable(_)
+    )
+}
+
+fn run_node(
+    arguments: &Arguments,
+    data_dir: &Path,
+    start: Start,
+    control: Control,
+) -> anyhow::Result<ExitCode> {
+    let control = Control {
+        signer: Some(signer_program()),
+        signer_in_node: arguments.signer_in_node,
+        is_automatic: start.is_automatic,
+        ..control
+    };
+    let settings = settings(arguments, data_dir)?;
+    let services = settings.beacon_nodes.iter().chain(&settings.execution_client);
+    if services.filter(|address| has_secret(address)).any(is_in_process_list) {
+        tracing::warn!(
+            remedy = "move the address to settings.toml",
+            "command line shows a secret to other users"
+        );
+    }
+    if let Some(warning) = after_sudo(data_dir) {
+        tracing::warn!(%warning, "running as root in a user's folder");
+    }
+    let installation = installation().settle(SystemTime::now());
+    // The node refuses to run without the folder, and then leaves nothing behind.
+    if data_dir.is_dir() && !settings.is_practice() {
+        place_secret(&installation, data_dir, start.is_signed_in);
+    }
+    unlock_when_open(installation.clone());
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    let observer: Arc<dyn Observer> = if arguments.events {
+        event_printer()
+    } else {
+        Arc::new(|_: UnixMillis, _: ClusterId, _: &NodeEvent| {})
+    };
+    let outcome = runtime.block_on(async {
+        survive_hangups();
+        let stop = control.stop.clone();
+        let node = hearth_node::run(data_dir, settings, installation, observer, control);
+        tokio::pin!(node);
+        tokio::select! {
+            outcome = &mut node => return outcome,
+            () = stop_requested() => {}
+        }
+        tracing::info!("stopping after this duty, repeat to force");
+        stop.cancel();
+        tokio::select! {
+            outcome = &mut node => outcome,
+            // The signing history is already on disk. Only the duty is lost.
+            () = stop_requested() => std::process::exit(1),
+        }
+    });
+    runtime.shutdown_timeout(std::time::Duration::from_secs(1));
+    outcome.map_err(|error| explained(error, data_dir))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Adds the next step if the folder has no cluster.
+fn explained(error: RunError, data_dir: &Path) -> anyhow::Error {
+    let has_none = match &error {
+        RunError::Folder(FolderError::Missing(missing)) => missing == data_dir,
+        RunError::Obol(ObolError::Seat(_)) => {
+            cluster_folders(data_dir).is_ok_and(|clusters| clusters.is_empty())
+        }
+        _ => false,
+    };
+    let error = anyhow::Error::from(error);
+    if !has_none {
+        return error;
+    }
+    error.context(no_cluster(data_dir))
+}
+
+/// Whether a service address has a login or a path, where providers put their tokens.
+fn has_secret(address: &str) -> bool {
+    address.split_once("://").is_some_and(|(_, rest)| rest.trim_end_matches('/').contains(['@', '/']))
+}
+
+fn is_in_process_list(text: &String) -> bool {
+    std::env::args_os().any(|argument| argument.to_string_lossy().contains(text))
+}
+
+fn settings(arguments: &Arguments, data_dir: &Path) -> anyhow::Result<Settings> {
+    let mut settings = Settings::load(data_dir)?;
+    if !arguments.beacon_nodes.is_empty() {
+        settings.beacon_nodes = items(&arguments.beacon_nodes);
+    }
+    settings.beacon_nodes.extend(items(&arguments.fallback_beacon_nodes));
+    if !arguments.p2p_tcp_address.is_empty() {
+        settings.listen = items(&arguments.p2p_tcp_address);
+    }
+    for peer in items(&arguments.peers) {
+        settings.add_peer(&peer)?;
+    }
+    arguments.relays.apply(&mut settings.relays);
+    let verify = arguments.verify.for_own(data_dir)?;
+    settings.testnet = verify.testnet;
+    settings.execution_client = verify.execution_client;
+    settings.no_verify |= verify.no_verify;
+    settings.private_key_file_lock = arguments.private_key_file_lock.unwrap_or(settings.private_key_file_lock);
+    settings.if_leader_differs = match arguments.if_leader_differs {
+        Some(IfLeaderDiffers::Refuse) => LeaderMismatchPolicy::Refuse,
+        Some(IfLeaderDiffers::Follow) => LeaderMismatchPolicy::Follow,
+        None => settings.if_leader_differs,
+    };
+    settings.metrics = arguments.monitoring_address.or(settings.metrics);
+    settings.validator_api = arguments.validator_api_address.or(settings.validator_api);
+    if arguments.obol_api.is_some() {
+        settings.obol_api.clone_from(&arguments.obol_api);
+    }
+    settings.wait_for_cluster = arguments.wait_for_cluster;
+    settings.in_demo = arguments.in_demo;
+    settings.mode = mode(arguments.kept_running_by.as_deref());
+    match items(&arguments.time_servers).as_slice() {
+        [] => {}
+        [off] if off == "off" => settings.time_servers.clear(),
+        named => settings.time_servers = named.to_vec(),
+    }
+    settings.builders |= arguments.builders;
+    settings.early_votes |= arguments.early_votes;
+    if let Some(graffiti) = &arguments.graffiti {
+        settings.graffiti.clone_from(graffiti);
+    }
+    if let Some(nickname) = &arguments.nickname {
+        settings.nickname.clone_from(nickname);
+    }
+    Ok(settings)
+}
+
+fn mode(kept_running_by: Option<&str>) -> Mode {
+    match kept_running_by {
+        Some("system") => Mode::AlwaysOn,
+        Some("session") => Mode::WhileSignedIn,
+        _ if std::io::stderr().is_terminal() => Mode::Foreground,
+        _ => Mode::Unknown,
+    }
+}
+
+/// Prints each event as a JSON line.
+fn event_printer() -> Arc<dyn Observer> {
+    output::never_wait();
+    Arc::new(move |at: UnixMillis, cluster: ClusterId, event: &NodeEvent| {
+        let Ok(mut line) = serde_json::to_value(event) else { return };
+        if let Some(fields) = line.as_object_mut() {
+            fields.insert("at_ms".into(), at.get().into());
+            fields.insert("cluster".into(), cluster.to_string().into());
+        }
+        output::line(line.to_string());
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_version_is_not_blamed_for_another_process() {
+        for (error, expected) in [
+            (RunError::Folder(FolderError::InUse("home".into())), true),
+            (RunError::Folder(FolderError::Missing("home".into())), false),
+            (RunError::Graffiti, false),
+        ] {
+            let name = error.to_string();
+            assert_eq!(is_of_surroundings(&error.into()), expected, "{name}");
+        }
+        assert!(!is_of_surroundings(&anyhow::anyhow!("no such table")));
+    }
+
+    #[test]
+    fn node_runs_without_updates_if_the_program_does_not_know_its_path() {
+        let unknown = Err(anyhow::anyhow!("no /proc"));
+        let updates = this_program(unknown, Path::new("hearth"), false);
+        let ran = with_updates(updates, |control| {
+            assert!(control.updates.is_none());
+            Ok(ExitCode::SUCCESS)
+        });
+        assert!(ran.is_ok(), "{ran:?}");
+    }
+
+    #[test]
+    fn address_with_a_login_or_a_token_is_a_secret() {
+        for (address, secret) in [
+            ("http://127.0.0.1:5052", false),
+            ("http://127.0.0.1:5052/", false),
+            ("https://maya:hunter2@beacon.example", true),
+            ("https://beacon.example/hunter2", true),
+        ] {
+            assert_eq!(has_secret(address), secret, "{address}");
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! `hearth safe`.
+
+mod arguments;
+mod confirmations;
+mod input;
+mod own_wallet;
+mod signing;
+mod text;
+
+use std::process::ExitCode;
+
+use anyhow::{Context as _, bail, ensure};
+pub(crate) use arguments::Arguments;
+use arguments::{Command, NodeCommand};
+use hearth_api::error::UiError;
+use hearth_api::shared_stake::{ChangeSharedRequest, SharedChange, SharedStakeRequest, SharedStakeView};
+use hearth_api::wallet::WalletResult;
+use hearth_types::ClusterId;
+use serde_json::json;
+pub(crate) use text::status_line;
+
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// The node and the cluster that the options select.
+struct Target<'a> {
+    node: &'a NodeArguments,
+    cluster: Option<ClusterId>,
+}
+
+impl Target<'_> {
+    /// Command for the same shared stake. `rest` follows `hearth safe`.
+    fn command(&self, rest: &str) -> String {
+        let cluster = self.cluster.map(|id| format!(" --cluster {:.10}", id.to_string())).unwrap_or_default();
+        self.node.command(&format!("{}{cluster}", format!("hearth safe {rest}").trim_end()))
+    }
+
+    async fn read(&self) -> Result<SharedStakeView, UiError> {
+        self.node.connect().await?.shared_stake(SharedStakeRequest { cluster: self.cluster }).await
+    }
+
+    /// Connects again, because the node may have restarted while the wallet was open.
+    async fn change(&self, change: SharedChange) -> Result<SharedStakeView, UiError> {
+        self.node.connect().await?.change_shared(ChangeSharedRequest { cluster: self.cluster, change }).await
+    }
+
+    /// Makes a change, and shows the next step.
+    async fn apply(&self, change: SharedChange) -> anyhow::Result<()> {
+        let done = text::result(&change);
+        let shared = self.change(change).await?;
+        self.print(&shared, &format!("{done}\n{}", text::progress(&shared, &|rest| self.command(rest))));
+        Ok(())
+    }
+
+    fn print(&self, answer: &impl serde::Serialize, text: &str) {
+        if self.node.json { print_json(answer) } else { output::line(text) }
+    }
+}
+
+pub(crate) fn run(Arguments { command, node, which }: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut client = node.connect().await?;
+        let target = Target { node, cluster: which.of(&mut client).await? };
+        match command {
+            None => {
+                let shared = target.read().await?;
+                target.print(&shared, &text::overview(&shared, &|rest| target.command(rest)));
+            }
+            Some(Command::Wallet(command)) => return signing::run(command, &mut client, &target).await,
+            Some(Command::Node(command)) => perform(command, &target).await?,
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Reads the stake only for a command that needs it, because a node without the plan has none to show.
+async fn perform(command: &NodeCommand, target: &Target<'_>) -> anyhow::Result<()> {
+    let change = match command {
+        NodeCommand::Export { hash, plan, trial } => {
+            let shared = &target.read().await?;
+            let text = if *plan {
+                &shared.plan
+            } else if *trial {
+                shared
+                    .new_wallet_trial
+                    .as_ref()
+                    .context("sign one first: hearth safe trial --new-wallet ADDRESS")?
+            } else {
+                &input::proposal(shared, hash.as_deref())?.text
+            };
+            ensure!(!text.is_empty(), "this node has lost the plan. Ask another member for it");
+            target.print(&json!({ "text": text }), text);
+            return Ok(());
+        }
+        NodeCommand::Signed { hash, signature } => {
+            SharedChange::Signed { hash: *hash, signature: signature.clone() }
+        }
+        NodeCommand::Import { source, plan: false, .. } => SharedChange::Import { text: input::text(source)? },
+        NodeCommand::Import { source, plan: true, wallet, yes } => {
+            let pasted = input::text(source)?;
+            // The creator of any Safe can hide a plan in its address, so a match proves no agreement.
+            output::stderr_line(text::parts(&pasted.parse().map_err(anyhow::Error::msg)?));
+            if !yes && !agreed("Type yes if you have agreed on these parts:", "yes") {
+                bail!("nothing was changed");
+            }
+            SharedChange::SetPlan { text: pasted, wallet: wallet.clone() }
+        }
+        NodeCommand::ConfirmWallet { member, address } => {
+            let replaced = Some(input::position(&target.read().await?, member)?);
+            SharedChange::ConfirmWallet { address: address.clone(), replaced }
+        }
+        NodeCommand::Claim { amount } => SharedChange::Claim { amount_wei: *amount },
+        NodeCommand::Acknowledge => {
+            target.read().await?.shortfall.context("this node reports no missing or unverified money")?;
+            SharedChange::Acknowledge
+        }
+        NodeCommand::Reread { yes } => {
+            output::stderr_line(
+                "Payments that your execution client has pruned become money of unknown origin.",
+            );
+            if !yes && !agreed("Type yes to read the Safe again:", "yes") {
+                bail!("nothing was changed");
+            }
+            SharedChange::Reread
+        }
+        NodeCommand::NotSent { yes } => {
+            target.read().await?.payment.context("the node waits for no payment of yours")?;
+            output::stderr_line(
+                "This cannot stop a payment that your wallet still has. Remove it there first.",
+            );
+            if !yes && !agreed("Type yes if it will never be sent:", "yes") {
+                bail!("nothing was changed");
+            }
+            SharedChange::Sent { result: WalletResult::NotSent }
+        }
+    };
+    target.apply(change).await
+}
+
+#[cfg(test)]
+mod tests;

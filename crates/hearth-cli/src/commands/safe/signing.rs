@@ -1,0 +1,173 @@
+//! Explains an action, collects its confirmations, and hands it to the member's wallet.
+
+use std::io::IsTerminal as _;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, bail, ensure};
+use hearth_api::client::Client;
+use hearth_api::shared_stake::{
+    PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedAssignment, SharedChange, SharedIntent,
+    SharedStakeView,
+};
+use hearth_api::wallet::{SafeMessage, WalletResult};
+use hearth_types::{MemberIndex, Network};
+use hearth_wallet::{Message, write_new};
+use serde::Serialize;
+
+use super::arguments::{Reserved, Signing, WalletCommand};
+use super::confirmations::confirmations;
+use super::input::{Assignment, position, proposal};
+use super::own_wallet::choose_own_wallet;
+use super::{Target, text};
+use crate::commands::validator::deposit::overrides::add_override_hint;
+use crate::prompt::{agreed, answer};
+use crate::output;
+use crate::wallet::{WalletArguments, exit_code, in_browser};
+
+pub(super) async fn run(
+    command: &WalletCommand,
+    client: &mut Client,
+    target: &Target<'_>,
+) -> anyhow::Result<ExitCode> {
+    let shared = &target.read().await?;
+    let (action, signing) = action(command, shared)?;
+    let wallet = signing.wallet();
+    wallet.check()?;
+    let is_payment = action == SharedAction::Pay;
+    let request = PrepareSharedRequest {
+        overrides: command.overrides(),
+        ..PrepareSharedRequest::new(target.cluster, action)
+    };
+
+    let explained = client.prepare_shared(request.clone()).await.map_err(add_override_hint)?;
+    output::stderr_line(text::explanation(&explained, is_payment.then_some(&shared.risk)));
+    ensure!(
+        shared.chain_id != Network::practice().chain_id,
+        "a rehearsal uses only its practice wallet. For the next step, type next in the terminal of the rehearsal"
+    );
+    let confirmations = confirmations(command, shared, explained.asks.as_ref(), ask)?;
+    if !signing.yes && !agreed("Type yes to continue with your wallet:", "yes") {
+        bail!("nothing was prepared");
+    }
+    let prepared = client
+        .prepare_shared(PrepareSharedRequest { seen: Some(explained.hash), confirmations, ..request })
+        .await?;
+    if let Some(message) = &prepared.message {
+        sign(message, &prepared, &wallet, target).await?;
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    let transaction = prepared.transaction.context("the node has returned no transaction")?;
+    let handed = wallet.hand_over(&transaction, target.node.json).await;
+    let result = handed.as_ref().map_or(WalletResult::NotSent, |result| *result);
+    if is_payment {
+        report_payment(result, target).await;
+    }
+    if result != WalletResult::NotSent {
+        output::stderr_line(format!("To see its effect: {}", target.command("")));
+    }
+    handed.map(exit_code)
+}
+
+fn ask(question: &str) -> Option<String> {
+    if std::io::stdin().is_terminal() { answer(question) } else { None }
+}
+
+async fn report_payment(result: WalletResult, target: &Target<'_>) {
+    let reported = target.change(SharedChange::Sent { result }).await;
+    if result == WalletResult::Unknown || (result == WalletResult::NotSent && reported.is_err()) {
+        output::stderr_line(format!(
+            "Send it only once. If you do not send it, run: {}",
+            target.command("not-sent")
+        ));
+    }
+}
+
+/// Answer of a command that leaves the signature to another program.
+#[derive(Serialize)]
+struct Unsigned<'a> {
+    #[serde(flatten)]
+    prepared: &'a PrepareSharedReply,
+    typed_data: serde_json::Value,
+}
+
+async fn sign(
+    message: &SafeMessage,
+    prepared: &PrepareSharedReply,
+    wallet: &WalletArguments,
+    target: &Target<'_>,
+) -> anyhow::Result<()> {
+    let hash = prepared.hash;
+    let submit = |signature: &str| target.command(&format!("signed {hash} --signature {signature}"));
+    if wallet.browser {
+        let signature = in_browser(message).await?.context("your wallet has returned no signature")?;
+        let again =
+            format!("Your wallet has signed. To give the node that signature again: {}", submit(&signature));
+        return target
+            .apply(SharedChange::Signed { hash, signature })
+            .await
+            .inspect_err(|_| output::stderr_line(again));
+    }
+
+    let typed_data = Message::new(message)?.typed_data();
+    let mut shown = format!("{typed_data:#}");
+    if let Some(file) = &wallet.output_file {
+        write_new(file, &shown).with_context(|| format!("cannot write {}", file.display()))?;
+        shown = format!("Wrote {}.", file.display());
+    }
+    target.print(&Unsigned { prepared, typed_data }, &shown);
+    output::stderr_line(format!(
+        "\nNothing is signed so far. Sign this typed data (EIP-712) with {}, and run:\n  {}\n\
+         For a wallet in your browser, use --browser instead.",
+        message.signer,
+        submit("SIGNATURE")
+    ));
+    Ok(())
+}
+
+pub(super) fn action<'a>(
+    command: &'a WalletCommand,
+    shared: &SharedStakeView,
+) -> anyhow::Result<(SharedAction, &'a Signing)> {
+    let propose = |proposal| SharedAction::Propose { proposal };
+    let whole = |hash: &str| proposal(shared, Some(hash)).map(|it| it.hash);
+    let positions = |reserved: &Reserved| -> anyhow::Result<Vec<MemberIndex>> {
+        reserved.members.iter().map(|member| position(shared, member)).collect()
+    };
+    let assigned = |Assignment { member, wei }: &Assignment| {
+        anyhow::Ok(SharedAssignment { position: position(shared, member)?, amount_wei: *wei })
+    };
+    Ok(match command {
+        WalletCommand::Trial { wallet, new_wallet: None, signing } => {
+            (SharedAction::Trial { wallet: choose_own_wallet(shared, wallet.as_deref(), ask)? }, signing)
+        }
+        WalletCommand::Trial { new_wallet, signing, .. } => {
+            (SharedAction::Trial { wallet: new_wallet.clone() }, signing)
+        }
+        WalletCommand::Create { reserve, signing } => {
+            let reserve = reserve.as_ref().map(|member| position(shared, member)).transpose()?;
+            (SharedAction::Create { reserve }, signing)
+        }
+        WalletCommand::Pay { signing, .. } => (SharedAction::Pay, signing),
+        WalletCommand::Deposit { signing, .. } => (propose(SharedIntent::Deposit), signing),
+        WalletCommand::Sign { hash, signing, .. } => (SharedAction::Sign { hash: whole(hash)? }, signing),
+        WalletCommand::Execute { hash, signing, .. } => (SharedAction::Execute { hash: whole(hash)? }, signing),
+        WalletCommand::Payout { reserved, signing, .. } => {
+            (propose(SharedIntent::Payout { reserved: positions(reserved)? }), signing)
+        }
+        WalletCommand::Refund { excess, assign, reserved, signing, .. } => {
+            let assignment = assign.iter().map(assigned).collect::<Result<_, _>>()?;
+            let reserved = positions(reserved)?;
+            (propose(SharedIntent::Refund { only_excess: *excess, assignment, reserved }), signing)
+        }
+        WalletCommand::ForceExit(signing) => (propose(SharedIntent::ForceExit), signing),
+        WalletCommand::ReplaceWallet { member, new_wallet, signing, .. } => {
+            let position = position(shared, member)?;
+            (propose(SharedIntent::ReplaceWallet { position, wallet: new_wallet.clone() }), signing)
+        }
+        WalletCommand::Release { member, signing } => {
+            (propose(SharedIntent::Release { position: position(shared, member)? }), signing)
+        }
+        WalletCommand::Cancel(signing) => (propose(SharedIntent::Cancel), signing),
+    })
+}

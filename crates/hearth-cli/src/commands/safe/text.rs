@@ -1,0 +1,256 @@
+//! A shared stake and its actions, as text.
+
+use hearth_api::earnings::Coin;
+use hearth_api::shared_stake::{
+    PrepareSharedReply, SharedChange, SharedKind, SharedMember, SharedObstacleKind, SharedProposal,
+    SharedQuestion, SharedStakeView, SharedStep,
+};
+use hearth_shared_stake::{Member, Plan};
+use hearth_status::MemberTurn;
+use hearth_types::typed::checksum_address;
+use hearth_types::{MemberIndex, Wei};
+
+use crate::output::{counted, plain};
+
+const UNKNOWN: &str = "unknown";
+
+/// Turns a subcommand into a command that the owner can copy.
+type Complete<'a> = &'a dyn Fn(&str) -> String;
+
+const fn subcommand(kind: SharedKind) -> &'static str {
+    match kind {
+        SharedKind::Trial => "trial",
+        SharedKind::Create => "create",
+        SharedKind::Pay => "pay",
+        SharedKind::Deposit => "deposit",
+        SharedKind::Refund => "refund",
+        SharedKind::RefundExcess => "refund --excess",
+        SharedKind::Payout => "payout",
+        SharedKind::ForceExit => "force-exit",
+        SharedKind::ReplaceWallet => "replace-wallet",
+        SharedKind::Release => "release",
+        SharedKind::Cancel => "cancel",
+    }
+}
+
+fn rounded(wei: Option<Wei>) -> String {
+    let Some(wei) = wei else { return UNKNOWN.into() };
+    Coin::default().amount(wei.to_gwei_floor().get())
+}
+
+/// Penalties can make the earnings negative.
+fn earned(member: &SharedMember) -> String {
+    let Some(signed) = member.earned_wei.as_ref().and_then(|wei| wei.parse::<i128>().ok()) else {
+        return UNKNOWN.into();
+    };
+
+    let amount = Wei::new(signed.unsigned_abs());
+    let sign = if signed < 0 && amount >= Wei::GWEI { "-" } else { "" };
+    format!("{sign}{}", rounded(Some(amount)))
+}
+
+/// Exact, because a rounded payment would look like the whole part.
+fn paid(member: &SharedMember) -> String {
+    let part = Coin::default().exact(member.part.get());
+    match &member.paid_wei {
+        Some(wei) => format!("paid {} of {part}", wei.format_eth()),
+        None => format!("part {part}, payment {UNKNOWN}"),
+    }
+}
+
+pub(super) fn name(member: &SharedMember) -> String {
+    let name = member.name.clone().unwrap_or_else(|| format!("{:.8}…", member.wallet));
+    if member.own { format!("{name} (you)") } else { name }
+}
+
+/// Too long for a member to find a second proposal that begins like it.
+pub(super) fn short_hash(proposal: &SharedProposal) -> String {
+    format!("{:.22}", proposal.hash.to_string())
+}
+
+/// Lines may have the names that other members have chosen.
+fn joined(lines: &[String]) -> String {
+    Vec::from_iter(lines.iter().map(|line| plain(line))).join("\n")
+}
+
+/// The member's money, for `hearth status`.
+pub(crate) fn status_line(shared: &SharedStakeView) -> String {
+    let state = match shared.own() {
+        _ if shared.shortfall.as_ref().is_some_and(|it| it.alert.is_some()) => plain(&shared.summary),
+        Some(own) if shared.obstacle.is_none() && shared.step >= SharedStep::Staking => {
+            format!("{}, earned {}, in the Safe {}", paid(own), earned(own), rounded(own.waiting_wei))
+        }
+        Some(own) if shared.obstacle.is_none() => paid(own),
+        _ => plain(&shared.summary),
+    };
+    format!("  Your part of the shared stake: {state}   (hearth safe)")
+}
+
+pub(super) fn overview(shared: &SharedStakeView, command: Complete<'_>) -> String {
+    if shared.members.is_empty() {
+        return progress(shared, command);
+    }
+    let mut lines = Vec::new();
+    if let Some(own) = shared.own() {
+        lines.push(format!("Your money: {}", paid(own)));
+        let mut amounts = vec![("In the Safe", rounded(own.waiting_wei))];
+        if shared.step >= SharedStep::Staking {
+            amounts.extend([
+                ("In the validator", rounded(own.staked_wei)),
+                ("Paid out", rounded(own.paid_out_wei)),
+                ("Earned", earned(own)),
+            ]);
+        }
+        lines.extend(amounts.iter().map(|(title, amount)| format!("  {title:<17} {amount}")));
+        lines.push(String::new());
+    }
+
+    let SharedStakeView { safe, threshold, members, .. } = shared;
+    let balance = rounded(shared.balance_wei);
+    lines.push(format!("Safe {safe}: balance {balance}, {threshold} of {} wallets sign", members.len()));
+    lines.extend(members.iter().flat_map(|member| member_lines(member, shared.step, command)));
+    lines.extend(
+        shared.unknown_origin_wei.iter().map(|wei| format!("  Of unknown origin: {}", wei.format_eth())),
+    );
+    lines.extend(shared.claimed_wei.map(|wei| format!("    You have claimed {} of it", wei.format_eth())));
+    if shared.step <= SharedStep::Pay {
+        lines.extend([String::new(), shared.risk.clone()]);
+    }
+    format!("{}\n\n{}", joined(&lines), progress(shared, command))
+}
+
+fn member_lines(member: &SharedMember, step: SharedStep, command: Complete<'_>) -> Vec<String> {
+    let SharedMember { wallet, reserve, .. } = member;
+    let trial = if step == SharedStep::Trial && !member.has_trial { ", no trial" } else { "" };
+    let mut lines = vec![format!("  {wallet}  {}: {}{trial}", name(member), paid(member))];
+    lines
+        .extend(member.overpaid_wei.map(|wei| format!("    Overpaid {}, kept for a refund", wei.format_eth())));
+    lines.extend(member.wallet_to_confirm.iter().map(|new| format!("    Replaced by {new}, not confirmed")));
+    if let Some(wei) = &member.reserve_wei {
+        let next = if member.reserve_exists { "release" } else { "create --reserve" };
+        let next = command(&format!("{next} {wallet} --browser"));
+        lines.push(format!("    {} waits in the reserve {reserve}   ({next})", wei.format_eth()));
+    }
+    lines
+}
+
+/// The state, the proposals, and the command for the next step.
+pub(super) fn progress(shared: &SharedStakeView, command: Complete<'_>) -> String {
+    let mut lines = vec![shared.summary.clone()];
+    if let Some(shortfall) = &shared.shortfall {
+        lines.push(format!("Warning: {}", shortfall.reason));
+        if shortfall.alert.is_some() {
+            lines.push(format!("To end this alert: {}", command("acknowledge")));
+        }
+    }
+    let faults = shared
+        .obstacle
+        .iter()
+        .map(|it| &it.reason)
+        .chain(shared.unknown_transaction.iter().map(|it| &it.reason));
+    lines.extend(faults.map(|reason| format!("Warning: {reason}")));
+    if let Some(payment) = &shared.payment {
+        let amount = payment.amount_wei.format_eth();
+        lines.push(format!(
+            "No block has your payment of {amount}. If you will never send it: {}",
+            command("not-sent")
+        ));
+    }
+    lines.extend(shared.proposals.iter().flat_map(|proposal| proposal_lines(shared, proposal)));
+
+    let lacks_plan = shared.obstacle.as_ref().is_some_and(|it| it.kind == SharedObstacleKind::NoPlan);
+    let next = match MemberTurn::of(shared) {
+        _ if lacks_plan => Some(("Next", "import --plan --wallet ADDRESS".to_owned())),
+        Some(MemberTurn::ConfirmWallet) => Some(("Next", "confirm-wallet MEMBER ADDRESS".to_owned())),
+        Some(MemberTurn::Claim) => Some(("Enter the amount that you sent, or 0", "claim ETH".to_owned())),
+        Some(MemberTurn::Sign(it)) => Some(("If you agree", format!("sign {} --browser", short_hash(it)))),
+        Some(MemberTurn::Execute(it)) => Some(("Next", format!("execute {} --browser", short_hash(it)))),
+        Some(MemberTurn::Begin(kind)) => Some(("Next", format!("{} --browser", subcommand(kind)))),
+        None if !shared.proposals.is_empty() => {
+            Some(("For members whose nodes are not connected", "export".to_owned()))
+        }
+        None if shared.allows(SharedKind::Payout) => Some(("To pay out", "payout --browser".to_owned())),
+        None => {
+            shared.allows(SharedKind::Refund).then(|| ("To return all payments", "refund --browser".to_owned()))
+        }
+    };
+    lines.extend(next.map(|(lead, rest)| format!("{lead}: {}", command(&rest))));
+    joined(&lines)
+}
+
+fn proposal_lines(shared: &SharedStakeView, proposal: &SharedProposal) -> [String; 2] {
+    let names = |positions: &[MemberIndex]| {
+        Vec::from_iter(shared.members.iter().filter(|it| positions.contains(&it.position)).map(name)).join(", ")
+    };
+    let state = match (&proposal.refusal, proposal.needed) {
+        (Some(refusal), _) => refusal.clone(),
+        (None, 0) => "That is enough.".to_owned(),
+        (None, needed) => {
+            format!("It needs {} from: {}", counted(needed.into(), "more signature"), names(&proposal.missing))
+        }
+    };
+    [
+        format!("  Proposal {}: {}", short_hash(proposal), proposal.title),
+        format!("    Signed by {}. {state}", names(&proposal.signed_by)),
+    ]
+}
+
+/// All that the member reads before the wallet gets an action. `risk` comes first.
+pub(super) fn explanation(reply: &PrepareSharedReply, risk: Option<&str>) -> String {
+    let PrepareSharedReply { sheet, transfers, .. } = reply;
+    let mut lines = Vec::from_iter(risk.into_iter().flat_map(|risk| [risk.to_owned(), String::new()]));
+    lines.push(sheet.title.clone());
+    lines.extend([&sheet.effect].into_iter().chain(&sheet.background).map(|sentence| format!("  {sentence}")));
+
+    let row = |title: &str, value: &str| format!("  {title:<13} {}", value.trim());
+    lines.extend(sheet.amount.iter().map(|amount| row("Amount", amount)));
+    // The one transfer of a payment has the name of its sender.
+    let transfers = match transfers.as_slice() {
+        [only] if sheet.to.address.as_ref() == Some(&only.to) && !only.reserved => &[],
+        all => all,
+    };
+    let parties = [Some(("From", &sheet.from)), transfers.is_empty().then_some(("To", &sheet.to))];
+    for (title, party) in parties.into_iter().flatten() {
+        lines.push(row(title, &format!("{}  {}", party.address.as_deref().unwrap_or_default(), party.name)));
+    }
+    for transfer in transfers {
+        let reserve = if transfer.reserved { "reserve of " } else { "" };
+        lines.push(row(
+            "To",
+            &format!("{}  {}  {reserve}{}", transfer.to, transfer.amount_wei.format_eth(), transfer.name),
+        ));
+    }
+    for (title, hash) in [("Domain hash", reply.domain_hash), ("Message hash", reply.message_hash)] {
+        lines.extend(hash.map(|hash| row(title, &hash.to_string())));
+    }
+
+    let warnings = sheet.warnings.iter().filter(|warning| Some(warning.as_str()) != risk);
+    lines.extend(warnings.map(|warning| format!("Warning: {warning}")));
+    if let Some(
+        SharedQuestion::Assignment { text } | SharedQuestion::Doubt { text } | SharedQuestion::Wallet { text },
+    ) = &reply.asks
+    {
+        lines.extend([String::new(), text.clone()]);
+    }
+    joined(&lines)
+}
+
+pub(super) const fn result(change: &SharedChange) -> &'static str {
+    match change {
+        SharedChange::Signed { .. } => "The node has your signature.",
+        SharedChange::Import { .. } => "The text is imported.",
+        SharedChange::Sent { .. } => "The node has dropped that payment.",
+        SharedChange::ConfirmWallet { .. } => "The wallet is confirmed.",
+        SharedChange::Claim { .. } => "Your answer is saved.",
+        SharedChange::Acknowledge => "The alert is acknowledged.",
+        SharedChange::Reread => "The node has read the Safe again.",
+        SharedChange::SetPlan { .. } => "The node has the plan.",
+    }
+}
+
+/// Wallets and parts of a plan, one in each line.
+pub(super) fn parts(plan: &Plan) -> String {
+    let line =
+        |it: &Member| format!("{}  {}", checksum_address(&it.wallet), Wei::from_gwei(it.part).format_eth());
+    Vec::from_iter(plan.members().iter().map(line)).join("\n")
+}

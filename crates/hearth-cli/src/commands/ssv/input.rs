@@ -1,0 +1,33 @@
+//! Input that both `hearth ssv` and `hearth cluster committee` take.
+
+use anyhow::ensure;
+use hearth_api::diversity::Dependency;
+use hearth_api::ssv_changes::SsvPrepared;
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_api::wallet::Transaction;
+
+use crate::prompt::agreed;
+use crate::output;
+
+/// Reads a value of `--known`.
+pub(crate) fn known_part(text: &str) -> Result<SsvKnownPart, &'static str> {
+    let parse = || {
+        let (operator, rest) = text.split_once(':')?;
+        let (part, value) = rest.split_once('=')?;
+        let on = Dependency::ALL.into_iter().find(|on| on.name() == part.replace('-', "_"))?;
+        Some(SsvKnownPart { operator: operator.parse().ok()?, on, value: value.to_owned() })
+    };
+    parse().ok_or("write it as 12:provider=Hetzner, or with execution_client, consensus_client or country")
+}
+
+/// Explains a transaction, and returns it once the owner has typed its phrase, if it has one.
+pub(crate) fn confirmed(prepared: SsvPrepared, yes: bool) -> anyhow::Result<Transaction> {
+    let SsvPrepared { effects, warnings, phrase, transaction, .. } = prepared;
+    output::stderr_line(format!("{}\n\n{}\n", transaction.title, effects.join("\n")));
+    output::warnings(&warnings);
+    if !yes && let Some(phrase) = phrase {
+        let question = format!("Type \"{phrase}\" to get the transaction:");
+        ensure!(agreed(&question, &phrase), "you have not confirmed it, so there is no transaction");
+    }
+    Ok(transaction)
+}

@@ -1,0 +1,81 @@
+//! `hearth ssv operator`.
+
+pub(crate) mod node_steps;
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::Args;
+use hearth_ssv_node::run_ssv_operator;
+use hearth_ssv_owner::commands::OperatorId;
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+use super::operator_key;
+use crate::given::path;
+use crate::logging;
+use crate::logging::LogArguments;
+use self::node_steps as ssv_operator;
+use crate::output;
+use crate::signals::{stop_requested, survive_hangups};
+
+/// Options of `hearth ssv operator`.
+#[derive(Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    subcommand_negates_reqs = true,
+    arg_required_else_help = true
+)]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Option<ssv_operator::Command>,
+    /// Number of your operator in SSV Network.
+    #[arg(long, required = true, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..))]
+    operator_id: Option<u64>,
+    /// Private key of your operator, such as encrypted_private_key.json.
+    #[arg(long, required = true, value_name = "FILE", value_parser = path())]
+    operator_key_file: Option<PathBuf>,
+    /// Read the password of the private key from a text file instead of the terminal.
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    password_file: Option<PathBuf>,
+    /// Address for connections from owners of validators.
+    #[arg(long, default_value = "0.0.0.0:3030", value_name = "IP:PORT", value_parser = crate::given::socket)]
+    listen: SocketAddr,
+    #[command(flatten)]
+    log: LogArguments,
+}
+
+pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let Arguments { command, operator_id, operator_key_file, password_file, listen, log } = arguments;
+    if let Some(command) = command {
+        return ssv_operator::run(command);
+    }
+    logging::start(log)?;
+    let id = operator_id.and_then(OperatorId::new).context("the number of an operator is not zero")?;
+    let key = operator_key(
+        operator_key_file.as_deref().context("the key file is missing")?,
+        password_file.as_deref(),
+    )?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    let outcome = runtime.block_on(async {
+        output::never_wait();
+        survive_hangups();
+        let listener = TcpListener::bind(listen).await.with_context(|| format!("cannot listen at {listen}"))?;
+        output::line(format!("Operator {id} takes part in key ceremonies at {}", listener.local_addr()?));
+        let stop = CancellationToken::new();
+        let serving = run_ssv_operator(id, key, listener, stop.clone());
+        tokio::pin!(serving);
+        loop {
+            tokio::select! {
+                outcome = &mut serving => return outcome.context("no encrypted connection is possible"),
+                () = stop_requested(), if !stop.is_cancelled() => stop.cancel(),
+            }
+        }
+    });
+    runtime.shutdown_timeout(Duration::from_secs(1));
+    outcome?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,263 @@
+//! Options and results that all key ceremonies with operators of SSV Network have in common.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use anyhow::{Context, ensure};
+use clap::Args;
+use hearth_home::clock;
+use hearth_settings::Settings;
+use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
+use hearth_ssv_owner::commands::{
+    NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, chain_id, parse_numbers,
+    parse_server, read_servers, save_ceremony,
+};
+use hearth_types::typed::{PayeeAddress, Prefixed};
+use hearth_types::{Network, OwnerAddress, OwnerNonce, SsvNetwork};
+
+use super::chain::ChainArguments;
+use super::operators::show;
+use crate::data_folder::data_folder;
+use crate::given::{path, payee};
+use crate::prompt::agreed;
+use crate::output;
+
+/// Addresses of the operators' servers.
+pub(super) type Servers = BTreeMap<OperatorId, ServerUrl>;
+
+/// Operators, registration and deposit of the validators.
+#[derive(Args)]
+pub(super) struct RegistrationArguments {
+    /// Number, address and public key of each operator: 4, 7, 10 or 13 of them.
+    ///
+    /// The key is the text that begins with LS0t, or a file with it. With an execution client and the
+    /// directory of hearth ssv operators, the number is enough.
+    #[arg(
+        long = "operator",
+        num_args = 1..,
+        value_name = "NUMBER=ADDRESS,KEY",
+        required_unless_present = "operators_file"
+    )]
+    operators: Vec<String>,
+    /// Read the operators from a file: one in each line, or operators_info.json.
+    #[arg(long, value_name = "FILE", conflicts_with = "operators", value_parser = path())]
+    operators_file: Option<PathBuf>,
+    /// Account that will register the validators.
+    #[arg(long, value_name = "ADDRESS")]
+    owner_address: Prefixed<OwnerAddress>,
+    /// Number of validators that this account has registered so far. Removed ones count.
+    ///
+    /// SSV Network calls it the nonce. With a wrong one, the registration costs its fee, and the operators
+    /// ignore it.
+    #[arg(long, value_name = "NUMBER")]
+    owner_nonce: u64,
+    /// Address that gets stake and rewards, exactly as your wallet shows it. A deposit fixes it forever.
+    #[arg(long, value_name = "ADDRESS", value_parser = payee)]
+    withdrawal_address: Prefixed<PayeeAddress>,
+    /// Let the rewards compound (withdrawal credentials 0x02).
+    #[arg(long)]
+    compounding: bool,
+    /// Deposit of each validator in whole ETH. More than 32 needs --compounding.
+    #[arg(long, default_value_t = 32, value_name = "ETH")]
+    deposit_amount: u64,
+    /// Network: mainnet, hoodi, or the test network of the settings. Default: that of the execution client
+    #[arg(long, required_unless_present = "execution_client_rpc_endpoint")]
+    network: Option<String>,
+    #[arg(skip)]
+    checked_network: OnceLock<Network>,
+    /// Folder for the new folder with the files.
+    #[arg(long, default_value = ".", value_name = "DIR", value_parser = path())]
+    pub(super) output_dir: PathBuf,
+    /// Use operators from the directory without a confirmation of their numbers and accounts.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    chain: ChainArguments,
+}
+
+impl RegistrationArguments {
+    /// Operators of the options. Adds their addresses to `servers`.
+    pub(super) fn operators(&self, servers: &mut Servers) -> anyhow::Result<Operators> {
+        match &self.operators_file {
+            Some(file) => Ok(Operators::sorted(add_servers(read_servers(file)?, servers)?)?),
+            None => self.parse_operators(&self.operators, servers),
+        }
+    }
+
+    /// Operators from texts. A number alone gets its key from the chain, and its address from the directory.
+    pub(super) fn parse_operators(&self, texts: &[String], servers: &mut Servers) -> anyhow::Result<Operators> {
+        let mut numbers = Vec::new();
+        let mut typed = Vec::new();
+        for text in texts {
+            match parse_numbers(text) {
+                Some(some) => numbers.extend(some),
+                None => typed.push(parse_server(text)?),
+            }
+        }
+        let mut operators = add_servers(typed, servers)?;
+        if numbers.is_empty() {
+            return Ok(Operators::sorted(operators)?);
+        }
+
+        ensure!(
+            self.chain.is_given(),
+            "the keys of operators are on the chain. Add --execution-client-rpc-endpoint"
+        );
+        operators.extend(self.chain.look_up(&numbers, &self.owner()?)?.0);
+        let operators = Operators::sorted(operators)?;
+        let review = self.chain.review(&operators)?;
+        let directory = self.chain.directory()?;
+        for found in &review.found {
+            // An address that the owner has typed stays, also from another option.
+            if let Some(id) = OperatorId::new(found.number).filter(|id| !servers.contains_key(id)) {
+                servers.insert(id, directory.server(id, &found.account).map_err(anyhow::Error::msg)?);
+            }
+        }
+        Ok(operators)
+    }
+
+    /// Shows the operators that get key shares, if there is an execution client. The owner must confirm those
+    /// from the directory.
+    pub(super) fn confirm(&self, operators: &Operators, servers: &Servers) -> anyhow::Result<()> {
+        if !self.chain.is_given() {
+            return Ok(());
+        }
+        show(&self.chain.review(operators)?);
+        let is_settled = self.yes || !servers.values().any(ServerUrl::is_listed);
+        let question =
+            "Names rest on the directory alone. Type yes if each company's own website has its number:";
+        ensure!(is_settled || agreed(question, "yes"), "no key shares were made");
+        Ok(())
+    }
+
+    /// Compares the operators of the new key shares and the nonce with the chain, if there is an execution client.
+    pub(super) fn check_terms(&self, operators: &Operators) -> anyhow::Result<()> {
+        let owner = self.owner()?;
+        let first_nonce = OwnerNonce::after(self.owner_nonce);
+        self.chain.check_terms(&Registration { operators: operators.clone(), owner, first_nonce }, &[])
+    }
+
+    /// Warns if key shares of these validators appear under another key, if there is an execution client.
+    pub(super) fn warn_of_copies(&self, proofs: &[Proofs]) -> anyhow::Result<()> {
+        self.chain.warn_of_copies(&Vec::from_iter(proofs.iter().filter_map(Proofs::validator)), self.owner()?)
+    }
+
+    pub(super) fn deposit(&self) -> anyhow::Result<NewDeposit> {
+        let network = self.network()?;
+        Ok(NewDeposit {
+            withdrawal_address: self.withdrawal_address.on_chain(network.chain_id)?.owned()?,
+            compounding: self.compounding,
+            amount_eth: self.deposit_amount,
+            network: network.fork_version,
+        })
+    }
+
+    /// Content that the operators sign for each of `count` validators.
+    pub(super) fn terms(&self, count: u64) -> anyhow::Result<Vec<Terms>> {
+        let deposit = self.deposit()?;
+        let first = OwnerNonce::after(self.owner_nonce);
+        let owner = self.owner()?;
+        let terms = (0..count).map(|number| deposit.terms(owner, first.plus(number)));
+        Ok(terms.collect::<Result<_, _>>()?)
+    }
+
+    /// Saves the files, sends the operators their copies, and shows the next steps.
+    pub(super) async fn conclude(
+        &self,
+        connections: &Connections,
+        finished: &[FinishedCeremony],
+    ) -> anyhow::Result<()> {
+        let validators: Vec<_> = finished.iter().flat_map(|one| one.validators.iter().cloned()).collect();
+        let folder = save_ceremony(&self.output_dir, &validators)?;
+        output::line(format!(
+            "The files of {} are in {}.\n\n\
+             Next steps\n  \
+             1. Back up this folder. Without proofs.json you cannot change the operators later.\n  \
+             2. Run hearth ssv check for keyshares.json. Then register it with hearth ssv register, or in the web\n     \
+             app of SSV Network. Use this account:\n     \
+             {}\n     \
+             If it registers another validator first, the operators ignore this file. Then run: hearth ssv change",
+            output::counted(validators.len(), "validator"),
+            folder.display(),
+            self.owner()?,
+        ));
+        for one in finished {
+            // The copies are for the operators alone.
+            let _refused = connections.inform(one, clock::now()).await;
+        }
+        Ok(())
+    }
+
+    fn owner(&self) -> anyhow::Result<OwnerAddress> {
+        Ok(self.owner_address.on_chain(self.network()?.chain_id)?)
+    }
+
+    /// Network of the deposit. Only the first call asks the execution client.
+    fn network(&self) -> anyhow::Result<&Network> {
+        if let Some(network) = self.checked_network.get() {
+            return Ok(network);
+        }
+
+        let private = Settings::load(&data_folder(None)).unwrap_or_default().testnet.map(|it| it.network());
+        let followed = self.chain.is_given().then(|| self.chain.ask(chain_id)).transpose()?;
+        let network = choose_network(self.network.as_deref(), followed, private)?;
+        Ok(self.checked_network.get_or_init(|| network))
+    }
+
+    /// Nonce after this number of further validators.
+    pub(super) fn nonce_after(&self, validators: usize) -> u64 {
+        self.owner_nonce.saturating_add(validators as u64)
+    }
+}
+
+/// `followed`: chain id of the execution client. `private`: the test network of the settings.
+fn choose_network(
+    name: Option<&str>,
+    followed: Option<u64>,
+    private: Option<Network>,
+) -> anyhow::Result<Network> {
+    let mut all = Network::public().filter(|it| SsvNetwork::by_name(&it.name).is_some()).chain(private);
+    let network = all.find(|it| name.map_or(Some(it.chain_id) == followed, |name| it.name == name));
+    let network = network
+        .context("the network is unknown. It must be mainnet, hoodi, or the [testnet] of the settings")?;
+    ensure!(
+        followed.is_none_or(|id| id == network.chain_id),
+        "the execution client does not follow {}, so the deposit would be lost there",
+        network.name
+    );
+    Ok(network)
+}
+
+/// Separates operators from the addresses of their servers.
+fn add_servers(listed: Vec<(Operator, String)>, servers: &mut Servers) -> anyhow::Result<Vec<Operator>> {
+    let mut operators = Vec::with_capacity(listed.len());
+    for (operator, address) in listed {
+        let server = address.parse::<ServerUrl>().with_context(|| format!("operator {}", operator.id))?;
+        servers.insert(operator.id, server);
+        operators.push(operator);
+    }
+    Ok(operators)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ceremony_signs_its_deposit_only_for_the_network_of_the_execution_client() {
+        let private = Network { name: "devnet".into(), chain_id: 77, ..Network::public().next().unwrap() };
+        for (name, followed, expected) in [
+            (Some("hoodi"), None, Some("hoodi")),
+            (Some("hoodi"), Some(560_048), Some("hoodi")),
+            (Some("hoodi"), Some(77), None),
+            (Some("gnosis"), None, None),
+            (None, Some(1), Some("mainnet")),
+            (None, Some(77), Some("devnet")),
+            (None, Some(78), None),
+        ] {
+            let chosen = choose_network(name, followed, Some(private.clone())).ok().map(|it| it.name);
+            assert_eq!(chosen.as_deref(), expected, "{name:?} {followed:?}");
+        }
+    }
+}

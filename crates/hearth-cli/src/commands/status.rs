@@ -1,0 +1,498 @@
+//! `hearth status`.
+
+mod earnings;
+pub(crate) mod own_part;
+mod to_do;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Args;
+use hearth_api::absence::AbsencesView;
+use hearth_api::alerts::{Alert, Suppression};
+use hearth_api::beacons::{BeaconState, BeaconView, ClientApi};
+use hearth_api::client::{Client, Subscription};
+use hearth_api::commands::{KeysReply, KeysRequest, StatusRequest};
+use hearth_api::deposit::DepositStep;
+use hearth_api::duty::Mark;
+use hearth_api::earnings::REAL_MONEY_WARNING;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::health::HealthState;
+use hearth_api::view::{
+    ClusterStage, ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState, OperatorStatus,
+};
+use hearth_monitor::lifetime::Service;
+use hearth_types::ClockAccuracy;
+
+use crate::words::{deposit_queue, duty, moment, now_ms, severity, span};
+use crate::node::{NodeArguments, asking};
+use self::{earnings, to_do};
+use crate::output::print_json;
+use crate::output;
+
+/// Time without a message after which the node counts as ended. It sends one at least every five seconds.
+const SILENCE: Duration = Duration::from_secs(15);
+/// Exit code if the node answers but does not sign.
+pub(crate) const NOT_SIGNING: u8 = 3;
+
+/// Options of `hearth status`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    /// Print a line for every change, until stopped. With --json, each line is the full status.
+    #[arg(long)]
+    follow: bool,
+    /// Add what the nodes of the other operators report about themselves.
+    #[arg(long, conflicts_with = "follow")]
+    operators: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        if arguments.follow {
+            return Ok(follow(node, arguments.node.json).await?);
+        }
+        let view = node.status(StatusRequest {}).await?;
+        if arguments.node.json {
+            print_json(&view);
+        } else {
+            output::line(text(&view, now_ms()));
+            let service = if to_do::names_service(&view) {
+                Service::of_folder(&arguments.node.folder()).await
+            } else {
+                Service::Unknown
+            };
+            to_do::lines(&view, service, |command| arguments.node.command(command))
+                .into_iter()
+                .for_each(output::line);
+            // A node of an earlier version sends no tasks.
+            if view.node.tasks.is_none() {
+                for cluster in view.own_clusters().filter(|cluster| cluster.stage != ClusterStage::Exited) {
+                    // A node that is starting has no reply.
+                    let keys = node.keys(KeysRequest { cluster: Some(cluster.id) }).await.unwrap_or_default();
+                    if let Some((task, command)) = backup_task(&keys) {
+                        output::line(format!(
+                            "\nTo do for {}: {task}: {}",
+                            cluster.name,
+                            arguments.node.command(command)
+                        ));
+                    }
+                }
+            }
+            if arguments.operators {
+                output::line(conditions(&view, now_ms()));
+            }
+        }
+        Ok(exit_code(&view))
+    })
+}
+
+/// Missing step to a tested backup, and its command.
+fn backup_task(keys: &KeysReply) -> Option<(&'static str, &'static str)> {
+    match (keys.backed_up_ms, keys.tested_ms) {
+        _ if keys.shares.is_empty() => None,
+        (_, Some(_)) => None,
+        (None, None) => Some(("back up your key share", "hearth backup create FILE")),
+        (Some(_), None) => Some(("test your backup", "hearth backup test FILE")),
+    }
+}
+
+/// Waits for the next view of a node.
+pub(crate) async fn next_view(subscription: &mut Subscription) -> Result<&NodeView, UiError> {
+    let silent = || UiError::new(ErrorCode::TimedOut, None);
+    let _event = tokio::time::timeout(SILENCE, subscription.next()).await.map_err(|_| silent())??;
+    subscription.view().ok_or_else(silent)
+}
+
+/// Prints each change until the output is closed.
+async fn follow(node: Client, json: bool) -> Result<ExitCode, UiError> {
+    let mut subscription = node.follow()?;
+    let mut printed = String::new();
+    let mut is_open = true;
+    while is_open {
+        let view = next_view(&mut subscription).await?;
+        if json {
+            if let Ok(line) = serde_json::to_string(view) {
+                is_open = output::next_line(line);
+            }
+            continue;
+        }
+        let sentence = hearth_api::health::headline(&view.health, view.clusters.is_empty());
+        if sentence != printed {
+            is_open = output::next_line(format!("{}  {sentence}", moment(view.at_ms, now_ms())));
+            printed = sentence;
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn exit_code(view: &NodeView) -> ExitCode {
+    // The other operators may keep the validators running.
+    let refuses = view.without_customers().any(|cluster| cluster.refuses.is_some());
+    match view.health.state {
+        HealthState::Healthy | HealthState::Degraded | HealthState::NeedsYou if !refuses => ExitCode::SUCCESS,
+        _ => ExitCode::from(NOT_SIGNING),
+    }
+}
+
+/// Status as text.
+fn text(view: &NodeView, now_ms: u64) -> String {
+    let mut lines = vec![hearth_api::health::headline(&view.health, view.clusters.is_empty())];
+    if view.node.practice {
+        lines.insert(0, "Practice: this node is on a simulated chain, without real stake.".to_owned());
+    }
+    let running = format!(
+        "Hearth {}, running for {}",
+        view.node.version,
+        span(now_ms.saturating_sub(view.node.started_ms))
+    );
+    let chain = view.network.as_ref().map(|network| {
+        let test = if network.test { " (test network)" } else { "" };
+        let slot = view.slot.map_or("before genesis".to_owned(), |slot| {
+            let epoch = slot.get().checked_div(network.slots_per_epoch).unwrap_or_default();
+            format!("slot {slot}, epoch {epoch}")
+        });
+        format!(" · {}{test} · {slot}", network.name)
+    });
+    lines.push(running + &chain.unwrap_or_default());
+    lines.extend(view.restart_advice(now_ms).map(str::to_owned));
+    if let Some(warning) = REAL_MONEY_WARNING
+        && view.network.as_ref().is_some_and(|it| !it.test)
+    {
+        lines.push(format!("Warning: this network has real money. {warning}"));
+    }
+    lines.extend(view.node.clients.as_ref().map(crate::commands::clients::progress));
+    lines.extend(crate::commands::status::own_part::summary(view));
+    lines.extend(view.node.paid_fees.iter().map(|fees| format!("{}: {}", fees.name, fees.sentence)));
+    let has_several = view.without_customers().count() > 1;
+    for cluster in view.without_customers() {
+        lines.push(String::new());
+        lines.extend(cluster_lines(view, cluster, has_several, now_ms));
+        lines.extend(earnings::lines(cluster, view.network.as_ref(), now_ms));
+    }
+    for FailedCluster { folder, reason, .. } in &view.left_out {
+        lines.push(format!("\nThe cluster in {folder} does not run: {reason}."));
+    }
+    if !view.beacons.is_empty() {
+        lines.push("\nBeacon nodes".into());
+        lines.extend(view.beacons.iter().map(beacon_line));
+    }
+    if !view.alerts.is_empty() {
+        lines.push("\nAlerts".into());
+        lines.extend(view.alerts.iter().map(|alert| alert_lines(view, alert, now_ms)));
+    }
+    lines.join("\n")
+}
+
+/// Conditions that the other operators' nodes report.
+fn conditions(view: &NodeView, now_ms: u64) -> String {
+    let mut lines = Vec::new();
+    for cluster in view.without_customers() {
+        lines.push(format!("\nConditions of the nodes in {:?}", cluster.name));
+        for seat in cluster.seats.iter().filter(|seat| !seat.me) {
+            let Some(condition) = &seat.condition else {
+                lines.push(format!("  {}: not reported", seat.called_first()));
+                continue;
+            };
+            lines.push(format!("  {}, {}", seat.called_first(), moment(condition.at_ms, now_ms)));
+            lines.extend(condition.facts.iter().map(|fact| format!("    {}: {}", fact.title, fact.text)));
+        }
+    }
+    lines.join("\n")
+}
+
+fn cluster_lines(view: &NodeView, cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<String> {
+    let validators = output::counted(usize::try_from(cluster.validators).unwrap_or(usize::MAX), "validator");
+    let operators = cluster.seats.len();
+    let name = &cluster.name;
+    let mut lines =
+        vec![format!("Cluster {name:?}: {validators}, {} of {operators} operators sign", cluster.needed)];
+    if has_several {
+        lines.push(format!("  {}", hearth_api::health::headline(&cluster.health, false)));
+    }
+    lines.extend(cluster.health.operators.iter().map(|operators| format!("  Operators: {operators}")));
+    lines.extend(cluster.seats.iter().map(|seat| operator_line(seat, now_ms)));
+    lines.extend(absence_lines(cluster, now_ms));
+    if cluster.ignores_builder_urls {
+        lines.push(format!("  {}", hearth_text::text!("feature.ignoresBuilderUrls")));
+    }
+    match &cluster.shared {
+        Some(shared) => lines.push(crate::commands::safe::status_line(shared)),
+        None => lines.extend(deposit_line(view, &cluster.deposit.step)),
+    }
+    lines.extend(cluster.needed_until_ms.filter(|until_ms| *until_ms > now_ms).map(|until_ms| {
+        let until = moment(until_ms, now_ms);
+        format!("  All validators exit or have exited. A sync committee may need this node until {until}")
+    }));
+    lines.extend(cluster.deposit.queue.as_ref().map(|queue| format!("  {}", deposit_queue(queue, now_ms))));
+    lines.push(match &cluster.next_duty {
+        Some(next) => {
+            let left = span(next.due_ms.saturating_sub(now_ms));
+            let note = earnings::wait_note(next.due_ms, cluster.resumes_ms);
+            format!("  Next duty: {} in slot {}, in {left}{note}", duty(next.kind), next.slot)
+        }
+        None => "  Next duty: none is known".into(),
+    });
+    let marks: String = cluster.strip.iter().map(|duty| mark(duty.mark)).collect();
+    if !marks.is_empty() {
+        lines.push(format!("  Last duties, oldest first: {marks}   (o done, l late, x missed, . pending)"));
+    }
+    lines
+}
+
+/// Absences, live drills, and operators who want messages while their nodes are offline.
+fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
+    let name = |number: u8| {
+        let seat = cluster.seats.iter().find(|seat| seat.number == number);
+        seat.map(OperatorStatus::called_first).unwrap_or_default()
+    };
+    let AbsencesView { current, request, drills, contacts, .. } = &cluster.absences;
+    let absent = current.iter().filter(|absence| absence.covers(now_ms)).map(|absence| {
+        let until = moment(absence.until_ms, now_ms);
+        format!("  {} may be absent until {until} ({})", name(absence.operator), absence.reason.name())
+    });
+    let request = request.iter().map(|request| format!("  Absence of this node: {}", request.sentence));
+    let drills = drills.iter().map(|drill| format!("  Drill: {}   (hearth cluster drill show)", drill.sentence));
+    let contacts = contacts.iter().filter(|contact| contact.allowed.is_none()).map(|contact| {
+        let name = name(contact.operator);
+        let goes_to = &contact.goes_to;
+        format!("  {name} wants a message through {goes_to} while offline   (hearth alerts channels allow {goes_to})")
+    });
+    absent.chain(request).chain(drills).chain(contacts).collect()
+}
+
+/// State of the deposit, as long as it needs attention.
+fn deposit_line(view: &NodeView, step: &DepositStep) -> Option<String> {
+    let state = match step {
+        DepositStep::Unknown | DepositStep::Complete => return None,
+        DepositStep::Vanished => "made, but the beacon node no longer finds the validator",
+        DepositStep::First { .. } if hearth_status::is_after_unknown_fork(view) => {
+            "unknown since the network upgrade"
+        }
+        DepositStep::First { .. } => "not made",
+        DepositStep::Settling { .. } => "made, not final yet",
+        DepositStep::Rest { .. } => "the rest of the stake is missing",
+        DepositStep::Elsewhere { .. } => "DO NOT DEPOSIT, the chain has another withdrawal address",
+    };
+    Some(format!("  Deposit: {state}   (hearth validator deposit)"))
+}
+
+const fn mark(mark: Mark) -> char {
+    match mark {
+        Mark::Waiting => '.',
+        Mark::Done => 'o',
+        Mark::Late => 'l',
+        Mark::Missed => 'x',
+    }
+}
+
+fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
+    let state = match seat.state {
+        OperatorState::Here => "online ",
+        OperatorState::Slow => "slow   ",
+        OperatorState::NotSigning if seat.waits() => "waits  ",
+        OperatorState::NotSigning => "idle   ",
+        OperatorState::Offline => "offline",
+        OperatorState::Unknown => "unknown",
+    };
+    let mut facts = Vec::new();
+    if seat.me {
+        facts.push("this node".to_owned());
+    }
+    match (&seat.self_report, seat.state) {
+        (Some(report), _) => facts.push(report.text.clone()),
+        (None, OperatorState::NotSigning) => facts.push("does not sign".into()),
+        (None, OperatorState::Unknown) if seat.is_online() => {
+            facts.push("connected, no recent signature".into())
+        }
+        (None, _) => {}
+    }
+    match (seat.path, seat.rtt_ms) {
+        (ConnectionPath::Direct, Some(rtt)) => facts.push(format!("direct, {rtt} ms")),
+        (ConnectionPath::Direct, None) => facts.push("direct".into()),
+        (ConnectionPath::Relay, Some(rtt)) => facts.push(format!("through a relay, {rtt} ms")),
+        (ConnectionPath::Relay, None) => facts.push("through a relay".into()),
+        (ConnectionPath::None, _) => {}
+    }
+    if let (Some(client), Some(version)) = (&seat.client, &seat.version) {
+        facts.push(format!("{client} {version}"));
+    }
+    let accuracy = |offset: i64| ClockAccuracy::of(offset.unsigned_abs());
+    if let Some(offset) = seat.clock_offset_ms.filter(|offset| accuracy(*offset) != ClockAccuracy::Good) {
+        facts.push(format!("clock {offset:+} ms"));
+    }
+    if let (OperatorState::Offline, Some(seen)) = (seat.state, seat.last_seen_ms) {
+        facts.push(format!("last seen {}", moment(seen, now_ms)));
+    }
+    format!("  {:>3}  {state}  {:<24}  {}", seat.shown_number(), seat.called(), facts.join(" · "))
+        .trim_end()
+        .to_owned()
+}
+
+pub(crate) const fn beacon_state(state: BeaconState) -> &'static str {
+    match state {
+        BeaconState::Unknown => "not checked yet",
+        BeaconState::Ready => "ready",
+        BeaconState::NoExecution => "no execution client",
+        BeaconState::Stalled => "receives no new blocks",
+        BeaconState::Refusing => "fails requests for duties",
+        BeaconState::Syncing => "syncing",
+        BeaconState::OtherNetwork => "on another network",
+        BeaconState::Outdated => "must be updated: it does not know the current network upgrade",
+        BeaconState::Silent => "does not answer",
+        BeaconState::UnexpectedResponse => "unexpected response",
+    }
+}
+
+/// Line about a beacon node, with its latest error below.
+pub(crate) fn beacon_line(beacon: &BeaconView) -> String {
+    let state = match beacon.unexpected {
+        Some(response) => response.describe(ClientApi::Beacon),
+        None => beacon_state(beacon.state).to_owned(),
+    };
+    let latency = beacon.latency_ms.map(|ms| format!(", {ms} ms")).unwrap_or_default();
+    let version = beacon.version.as_deref().map(|version| format!(" · {version}")).unwrap_or_default();
+    let usable = beacon.state.usable() == Some(true);
+    let error = if usable {
+        beacon.blocks_error.as_deref().map(|error| format!("\n    its blocks cannot be read: {error}"))
+    } else {
+        beacon.last_error.as_deref().map(|error| format!("\n    {error}"))
+    };
+    format!("  {}  {state}{latency}{version}{}", beacon.url, error.unwrap_or_default())
+}
+
+/// Lines of an alert in `status` and `alerts`. `view`: state of the node, with its clusters.
+pub(crate) fn alert_lines(view: &NodeView, alert: &Alert, now_ms: u64) -> String {
+    let kind = severity(alert.severity);
+    let since = moment(alert.since_ms, now_ms);
+    let when = match (alert.resolved_ms, alert.recovering_since_ms) {
+        (Some(over), _) => format!("{since}, over after {}", span(over.saturating_sub(alert.since_ms))),
+        (None, Some(_)) => format!("since {since}, recovering"),
+        (None, None) => format!("since {since}"),
+    };
+    let suppression = match alert.rests {
+        None => String::new(),
+        Some(Suppression::Muted) => ", muted".into(),
+        Some(Suppression::Snoozed { until_ms }) => {
+            format!(", snoozed for {}", span(until_ms.saturating_sub(now_ms)))
+        }
+    };
+    let action = alert.action.as_deref().map(|action| match to_do::in_place_of_screen(&alert.kind) {
+        Some(command) => format!("\n      What to do: {action}   ({command})"),
+        None => format!("\n      What to do: {action}"),
+    });
+    format!(
+        "  {kind}: {} ({when}{suppression})\n      {}{}",
+        view.title_of(alert),
+        alert.text,
+        action.unwrap_or_default()
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::deposit::DepositQueue;
+    use hearth_api::disclosure::{NodeCondition, NodeFact, ReportedFact};
+    use hearth_status::judge;
+    use hearth_types::ClusterId;
+    use serde_json::json;
+
+    use super::*;
+
+    /// View as it comes over the socket.
+    fn view() -> NodeView {
+        let seat = |number, me, state| {
+            json!({"number": number, "nickname": if me { Some("Maya") } else { None }, "me": me, "state": state,
+                   "path": if state == "dark" { "none" } else { "direct" }, "dialled_in": false, "rtt_ms": if me { None } else { Some(12) },
+                   "last_seen_ms": 1000, "client": "hearth", "version": "0.1.0", "clock_offset_ms": -240})
+        };
+        let view: NodeView = serde_json::from_value(json!({
+            "seq": 0, "at_ms": 5000, "slot": "65",
+            "node": {"version": "0.1.0", "mode": "foreground", "state": {"kind": "running"}, "started_ms": 1000,
+                     "quiet": false},
+            "network": {"name": "hoodi", "test": true, "genesis_ms": 0, "slot_ms": 12000, "slots_per_epoch": 32},
+            "beacons": [{"url": "http://127.0.0.1:5052", "version": "Lodestar/v1", "state": "silent", "head_slot": null,
+                         "latency_ms": null, "head_delay_ms": null, "last_error": "no answer"}],
+            "clusters": [{"id": format!("0x{}", "11".repeat(32)), "name": "four", "stage": "active", "needed": 3,
+                "seats": [seat(1, true, "here"), seat(2, false, "here"), seat(3, false, "here"), seat(4, false, "dark")],
+                "validators": 1, "next_duty": {"slot": "66", "kind": "attester", "due_ms": 197_000},
+                "strip": [{"slot": "63", "kind": "attester", "mark": "late", "delay": 3}, {"slot": "64", "kind": "attester", "mark": "done", "delay": null},
+                    {"slot": "65", "kind": "attester", "mark": "missed"}],
+                "effectiveness": {"day": 995, "week": null, "month": null},
+                "earnings": {"balance": "32021400000", "since_ms": 1000, "at_ms": 4000, "day": {"gwei": 2_300_000},
+                    "week": {"gwei": 16_000_000}, "total": {"gwei": 16_000_000},
+                    "miss": {"attestation": "15839", "block": "47390625", "sync_message": "46278"}},
+                "health": {"flame": "ash", "sentence": "", "here": 0, "spare": 0}}],
+            "left_out": [], "checks": [], "channels": [],
+            "telling": {"quiet": null, "digest": true, "muted": []}, "alerts": [], "health": {"flame": "ash", "sentence": "", "here": 0, "spare": 0}
+        }))
+        .unwrap();
+        // As a node publishes it.
+        judge(view).into_view()
+    }
+
+    #[test]
+    fn page_shows_the_place_of_a_deposit() {
+        let mut view = view();
+        view.clusters[0].deposit.queue = Some(DepositQueue { place: Some(1_204), active_ms: None });
+        let page = text(&view, 5_000);
+        assert!(page.contains("\n  Deposit seen, place 1,204 in the queue\n"), "{page}");
+    }
+
+    #[test]
+    fn page_names_the_cluster_of_an_alert_if_there_are_several() {
+        let mut view = view();
+        let alert = json!({"kind": {"code": "disk_low", "free_mib": 9, "full_in_days": null},
+            "cluster": view.clusters[0].id, "severity": "warning", "since_ms": 1, "recovering_since_ms": null,
+            "resolved_ms": null, "title": "Disk", "text": "", "action": null, "why": "", "rests": null});
+        view.alerts = vec![serde_json::from_value(alert).unwrap()];
+        let page = text(&view, 5_000);
+        assert!(page.contains("warning: Disk ("), "{page}");
+        view.clusters.push(ClusterView { id: ClusterId::new([2; 32]), ..view.clusters[0].clone() });
+        let page = text(&view, 5_000);
+        assert!(page.contains("warning: four: Disk ("), "{page}");
+    }
+
+    #[test]
+    fn page_shows_health_then_operators_then_next_duty() {
+        let page = text(&view(), 5_000);
+        let mut rest = page.as_str();
+        for expected in [
+            "Warning. 3 of 4 operators online, none to spare.",
+            "Hearth 0.1.0, running for 4 s · hoodi (test network) · slot 65, epoch 2",
+            "Cluster \"four\": one validator, 3 of 4 operators sign",
+            "online   Maya                      this node",
+            "clock -240 ms",
+            "4  offline  operator 4",
+            "last seen",
+            "Next duty: attestation in slot 66, in 3 min 12 s",
+            "Last duties, oldest first: lox",
+            "Balance: 32.0214 ETH, +0.016 this week",
+            "Earned: +0.0023 in 24 hours, +0.016 since",
+            "Cost of a missed attestation: about 0.00002 ETH. Of a block: about 0.05 ETH",
+            "http://127.0.0.1:5052  does not answer · Lodestar/v1\n    no answer",
+        ] {
+            let at = rest
+                .find(expected)
+                .unwrap_or_else(|| panic!("`{expected}` is not where it belongs in:\n{page}"));
+            rest = &rest[at + expected.len()..];
+        }
+    }
+
+    #[test]
+    fn operators_that_report_nothing_are_not_left_out() {
+        let mut view = view();
+        let facts =
+            vec![ReportedFact { fact: NodeFact::Disk, title: "Disk".into(), text: "full in 3 days".into() }];
+        view.clusters[0].seats[1].condition =
+            Some(NodeCondition { at_ms: 1_000, facts, ..NodeCondition::default() });
+        let page = conditions(&view, 5_000);
+        assert!(
+            page.contains("\n    Disk: full in 3 days\n") && page.contains("Operator 4: not reported"),
+            "{page}"
+        );
+        assert_eq!(page.matches("not reported").count(), 2);
+    }
+}

@@ -1,0 +1,131 @@
+//! Balance, earnings and special duties in `hearth status`.
+
+use hearth_api::earnings::{Coin, EarningsView, UpcomingDuties};
+use hearth_api::view::{ClusterView, NetworkView};
+
+use crate::words::{moment, span};
+
+/// Lines about a cluster. There are none while its validators have no balance.
+pub(crate) fn lines(cluster: &ClusterView, network: Option<&NetworkView>, now_ms: u64) -> Vec<String> {
+    let ClusterView { earnings, upcoming, .. } = cluster;
+    let Some(network) = network else { return Vec::new() };
+    if earnings.headline.is_empty() {
+        return Vec::new();
+    }
+    let mut lines = vec![format!("  Balance: {}", earnings.headline)];
+    lines.extend(earned(earnings, &network.coin, now_ms));
+    lines.extend(next(upcoming, cluster.resumes_ms, now_ms));
+    lines
+}
+
+fn earned(earnings: &EarningsView, coin: &Coin, now_ms: u64) -> Vec<String> {
+    let EarningsView { day, week, total, .. } = earnings;
+    let since = moment(earnings.since_ms, now_ms);
+    let mut lines = vec![format!(
+        "  Earned: {} in 24 hours, {} since {since}. Tips of blocks are not included",
+        coin.change(day.gwei),
+        coin.change(total.gwei)
+    )];
+    if week.withdrawn.get() > 0 {
+        let amount = coin.amount(week.withdrawn.get());
+        lines.push(format!("  Paid to the withdrawal address: {amount} this week"));
+    }
+    lines.extend(
+        earnings
+            .paid_back
+            .iter()
+            .map(|paid| format!("  After the exit, {}: {}", moment(paid.at_ms, now_ms), paid.sentence)),
+    );
+    if week.moved.get() > 0 {
+        lines.push(format!(
+            "  Moved otherwise, as by a consolidation: {} this week",
+            coin.amount(week.moved.get())
+        ));
+    }
+    if total.unknown_hours > 0 {
+        lines.push(format!("  Not known and not included: {} h", total.unknown_hours));
+    }
+    if let Some(miss) = earnings.miss {
+        let [attestation, block] = [miss.attestation, miss.block].map(|gwei| coin.estimate(gwei.get()));
+        lines.push(format!("  Cost of a missed attestation: about {attestation}. Of a block: about {block}"));
+    }
+    lines
+}
+
+/// Addition to the time of a duty that falls into a wait of the cluster.
+pub(crate) fn wait_note(due_ms: u64, resumes_ms: Option<u64>) -> &'static str {
+    if Some(due_ms) < resumes_ms { ", but too few operators sign then" } else { "" }
+}
+
+fn next(upcoming: &UpcomingDuties, resumes_ms: Option<u64>, now_ms: u64) -> Vec<String> {
+    let left = |at_ms: u64| span(at_ms.saturating_sub(now_ms));
+    let block = match (upcoming.block_ms, upcoming.block_every_ms) {
+        (Some(at_ms), _) => Some(format!("in {}{}", left(at_ms), wait_note(at_ms, resumes_ms))),
+        (None, Some(every_ms)) => {
+            Some(format!("not assigned yet. On average, there is one in {}", span(every_ms)))
+        }
+        (None, None) => None,
+    };
+    let committee = match (upcoming.sync_committee, upcoming.sync_known_until_ms) {
+        (Some(term), _) if term.from_ms <= now_ms => {
+            Some(format!("member for another {}", left(term.until_ms)))
+        }
+        (Some(term), _) => Some(format!(
+            "member in {}, for {}",
+            left(term.from_ms),
+            span(term.until_ms.saturating_sub(term.from_ms))
+        )),
+        (None, Some(until_ms)) => Some(format!("not a member for at least {}", left(until_ms))),
+        (None, None) => None,
+    };
+    let lines = [("Next block", block), ("Sync committee", committee)];
+    lines.into_iter().filter_map(|(name, text)| Some(format!("  {name}: {}", text?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::earnings::SyncCommitteeTerm;
+
+    use super::*;
+
+    #[test]
+    fn next_block_and_sync_committee_are_named_if_known() {
+        const HOUR: u64 = 3_600_000;
+        let term = |from, until| {
+            Some(SyncCommitteeTerm { from_ms: from * HOUR, until_ms: until * HOUR, validators: 1 })
+        };
+        let upcoming = |block_ms, sync_committee, known: Option<u64>| UpcomingDuties {
+            block_ms,
+            block_every_ms: known.map(|_| 3_408 * HOUR),
+            sync_committee,
+            sync_known_until_ms: known.map(|hours| hours * HOUR),
+        };
+        for (upcoming, expected) in [
+            (upcoming(None, None, None), vec![]),
+            (
+                upcoming(None, None, Some(40)),
+                vec![
+                    "  Next block: not assigned yet. On average, there is one in 142 d 0 h",
+                    "  Sync committee: not a member for at least 1 d 6 h",
+                ],
+            ),
+            (
+                upcoming(Some(10 * HOUR + 60_000), term(9, 36), Some(63)),
+                vec!["  Next block: in 1 min 0 s", "  Sync committee: member for another 1 d 2 h"],
+            ),
+            (
+                upcoming(Some(10 * HOUR + 60_000), term(36, 63), Some(63)),
+                vec!["  Next block: in 1 min 0 s", "  Sync committee: member in 1 d 2 h, for 1 d 3 h"],
+            ),
+        ] {
+            assert_eq!(next(&upcoming, None, 10 * HOUR), expected);
+        }
+
+        let block = upcoming(Some(60_000), None, None);
+        assert_eq!(next(&block, Some(60_000), 0), ["  Next block: in 1 min 0 s"]);
+        assert_eq!(
+            next(&block, Some(72_000), 0),
+            ["  Next block: in 1 min 0 s, but too few operators sign then"]
+        );
+    }
+}

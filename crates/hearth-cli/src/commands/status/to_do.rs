@@ -1,0 +1,199 @@
+//! Tasks and the next step of the setup, at the end of `hearth status`.
+
+use hearth_api::alerts::AlertKind;
+use hearth_api::setup::{SetupStep, SetupStepKind, SetupStepState, SetupView};
+use hearth_api::tasks::{OwnerTask, TaskSubject};
+use hearth_api::view::NodeView;
+use hearth_monitor::lifetime::Service;
+use hearth_text::text;
+
+use crate::commands::config::settings::skip_command;
+
+const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
+
+/// The first task, those that no other line shows, and the next step. `complete` adds the data folder to a command.
+pub(crate) fn lines(view: &NodeView, service: Service, complete: impl Fn(&str) -> String) -> Vec<String> {
+    let line = |text: &str, command: Option<String>| match command {
+        Some(command) => format!("  {text}   ({})", complete(&command)),
+        None => format!("  {text}"),
+    };
+    let mut lines = Vec::new();
+    let Some(setup) = &view.node.setup else { return lines };
+
+    let tasks = view.node.tasks.iter().flatten();
+    for task in tasks.filter(|task| view.first_task() == Some(*task) || is_only_a_task(&task.subject)) {
+        if lines.is_empty() {
+            lines.push("\nTasks".to_owned());
+        }
+        lines.push(line(&view.text_of(task), command(task, view, setup)));
+        if task.subject == (TaskSubject::Step { step: SetupStepKind::Boot }) {
+            lines.push(line(&start_at_boot(service), None));
+        }
+    }
+
+    if setup.guided
+        && let Some(next) = setup.next.and_then(|kind| setup.step(kind))
+    {
+        let done = setup.steps.iter().filter(|step| step.state == SetupStepState::Done).count();
+        lines.push(format!("\nNext step: {} ({done} of {} steps done)", next.title, setup.steps.len()));
+        lines.push(line(&next.text, next.command.clone()));
+        lines.extend(other_way(next, service).map(|(text, command)| line(&text, command.map(str::to_owned))));
+        lines.extend(skip_command(next.kind).map(|command| line("Or leave it for later.", Some(command))));
+    }
+    lines
+}
+
+/// Whether [`lines`] needs the state of the service.
+pub(crate) fn names_service(view: &NodeView) -> bool {
+    let step = view.node.setup.as_ref().and_then(|setup| setup.step(SetupStepKind::Boot));
+    step.is_some_and(|step| step.state != SetupStepState::Done)
+}
+
+/// Second way to finish a step, for which the window has a button.
+fn other_way(step: &SetupStep, service: Service) -> Option<(String, Option<&'static str>)> {
+    match step.kind {
+        SetupStepKind::Boot => Some((start_at_boot(service), None)),
+        SetupStepKind::Clients => Some(("Or use your own.".into(), Some(SET_BEACON_NODE))),
+        SetupStepKind::Plan => Some(("With an invitation:".into(), Some("hearth cluster join LINK"))),
+        _ => None,
+    }
+}
+
+fn start_at_boot(service: Service) -> String {
+    match service.enable_command() {
+        Some(command) => format!("The service takes over this node, with the settings of its file: {command}"),
+        None if service == Service::On => text!("check.reboot.moveKey"),
+        None => "Run the node as a service. The page Servers of the manual has the steps.".to_owned(),
+    }
+}
+
+const fn is_only_a_task(subject: &TaskSubject) -> bool {
+    matches!(
+        subject,
+        TaskSubject::Lobby
+            | TaskSubject::Committee
+            | TaskSubject::Selections
+            | TaskSubject::Setting
+            | TaskSubject::Exit
+            | TaskSubject::SharedStake
+            | TaskSubject::FeeRecipient
+            | TaskSubject::Backup
+            | TaskSubject::BackupTest
+            | TaskSubject::OldShares
+            | TaskSubject::Consolidation { .. }
+            | TaskSubject::Step { .. }
+    )
+}
+
+fn command(task: &OwnerTask, view: &NodeView, setup: &SetupView) -> Option<String> {
+    let for_cluster = |command: &str| match task.cluster {
+        Some(cluster) if view.clusters.len() > 1 => format!("{command} --cluster {:.10}", cluster.to_string()),
+        _ => command.to_owned(),
+    };
+    let is_shared = view.clusters.iter().any(|it| task.cluster == Some(it.id) && it.shared.is_some());
+    Some(match &task.subject {
+        TaskSubject::Step { step } => setup.step(*step)?.command.clone()?,
+        TaskSubject::Consolidation { validator } => format!("hearth validator consolidate {validator} TARGET"),
+        TaskSubject::Alert { code } => format!("hearth alerts fix {code}"),
+        TaskSubject::Change { seat } => format!("hearth cluster join --from {seat}"),
+        TaskSubject::Backup => for_cluster("hearth backup create FILE"),
+        TaskSubject::OldShares => for_cluster("hearth keys"),
+        TaskSubject::SharedStake => for_cluster("hearth safe"),
+        TaskSubject::Activation if is_shared => for_cluster("hearth safe"),
+        TaskSubject::Deposit | TaskSubject::Activation => for_cluster("hearth validator deposit"),
+        TaskSubject::FeeRecipient => for_cluster("hearth validator fee-recipient"),
+        TaskSubject::Exit => for_cluster("hearth validator exit"),
+        TaskSubject::BackupTest => "hearth backup test FILE".into(),
+        TaskSubject::Committee => "hearth cluster committee".into(),
+        TaskSubject::Clients => "hearth clients".into(),
+        TaskSubject::BeaconNode => SET_BEACON_NODE.into(),
+        TaskSubject::Stopped => "hearth alerts fix".into(),
+        TaskSubject::OwnPart => "hearth ssv operator status".into(),
+        // This continues any lobby, also that of an organizer.
+        TaskSubject::Lobby => "hearth cluster join".into(),
+        TaskSubject::Disclosure => for_cluster("hearth config privacy"),
+        // Their texts say all.
+        TaskSubject::Pause
+        | TaskSubject::Absent { .. }
+        | TaskSubject::Selections
+        | TaskSubject::Setting
+        | TaskSubject::Awake
+        | TaskSubject::Unknown => return None,
+    })
+}
+
+/// Command for an alert whose advice names a screen of the app.
+pub(crate) const fn in_place_of_screen(alert: &AlertKind) -> Option<&'static str> {
+    Some(match alert {
+        AlertKind::ChannelFails { .. } | AlertKind::AlertsNotSent { .. } => "hearth alerts channels",
+        AlertKind::BudgetUsed { .. } | AlertKind::DutiesMissed { .. } | AlertKind::SsvCommitteesFail => {
+            "hearth validator duties --misses"
+        }
+        AlertKind::SafeUnreadable { .. } => "hearth safe",
+        AlertKind::TaskRestarted { .. } => "hearth doctor report",
+        AlertKind::UpdateUndone { .. } => "hearth update",
+        AlertKind::NoBeaconNode { .. } => SET_BEACON_NODE,
+        AlertKind::SsvUnknown { .. }
+        | AlertKind::SsvUnread
+        | AlertKind::SsvRegistry { .. }
+        | AlertKind::SsvCopiesUnknown { .. } => "hearth config set execution-client URL",
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn first_task_and_next_step_have_their_commands() {
+        let mut view = NodeView::default();
+        assert!(lines(&view, Service::Missing, str::to_owned).is_empty(), "an earlier node sends neither");
+
+        let task = |text: &str, kind: &str| json!({"rank": "warning", "text": text, "subject": {"kind": kind}});
+        let tasks =
+            [task("First.", "of_a_later_version"), task("Syncing.", "clients"), task("Back up.", "backup")];
+        let step = json!({"kind": "words", "state": "waiting", "title": "Words", "text": "Waiting for Maya.",
+            "waiting_for": ["Maya"], "can_skip": false, "command": "hearth cluster join"});
+        view.node.tasks = from_value(json!(tasks)).unwrap();
+        view.node.setup = from_value(json!({"steps": [step], "next": "words", "guided": true})).unwrap();
+        assert_eq!(
+            lines(&view, Service::Missing, |command| format!("{command} --data-dir d")),
+            [
+                "\nTasks",
+                "  First.",
+                "  Back up.   (hearth backup create FILE --data-dir d)",
+                "\nNext step: Words (0 of 1 steps done)",
+                "  Waiting for Maya.   (hearth cluster join --data-dir d)",
+            ]
+        );
+    }
+
+    #[test]
+    fn each_named_command_exists_and_starts_no_second_node() {
+        use SetupStepKind::{Backup, Boot, Clients, Deposit, Name, Phone, Plan};
+
+        let view = NodeView { clusters: vec![hearth_testkit::cluster_view(); 2], ..NodeView::default() };
+        let setup = from_value(json!({"steps": [], "next": null, "guided": true})).unwrap();
+        let subjects = "consolidation alert change backup old_shares deposit fee_recipient exit backup_test committee \
+                        clients beacon_node stopped own_part lobby disclosure shared_stake";
+        let mut commands = Vec::from_iter(subjects.split(' ').map(|kind| {
+            let subject = json!({"kind": kind, "validator": "7", "code": "disk_low", "seat": 2});
+            let task =
+                json!({"rank": "warning", "text": "", "cluster": view.clusters[0].id, "subject": subject});
+            command(&from_value(task).unwrap(), &view, &setup).unwrap()
+        }));
+        for kind in [Name, Clients, Boot, Phone, Plan, Backup, Deposit] {
+            let step = hearth_status::setup_step(kind, SetupStepState::Open, String::new());
+            assert_eq!(skip_command(kind).is_some(), step.can_skip, "{kind:?}");
+            commands.extend(step.command.into_iter().chain(skip_command(kind)));
+        }
+        for command in commands {
+            let parsed =
+                <crate::Cli as clap::Parser>::try_parse_from(command.split(' ').chain(["--data-dir", "d"]));
+            assert!(parsed.is_ok() && !command.starts_with("hearth run"), "{command}");
+        }
+    }
+}

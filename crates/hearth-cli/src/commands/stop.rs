@@ -1,0 +1,84 @@
+//! `hearth stop`.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::commands::{StatusRequest, StopReply, StopRequest};
+use hearth_api::error::{ErrorCode, UiError};
+
+use crate::words::{duty, now_ms};
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// Longest wait for the end of the node, in addition to the time that the node asked for.
+const MAX_WAIT: Duration = Duration::from_secs(15);
+
+/// Options of `hearth stop`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    yes: bool,
+    /// Let the app and the service start the node again, for example after an update.
+    #[arg(long)]
+    temporary: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let preview = node.stop(StopRequest { confirmed: false }).await?;
+        if !arguments.node.json {
+            let view = node.status(StatusRequest {}).await?;
+            let restart = view.restart_advice(now_ms());
+            let lines = [Some(preview.consequence.as_str()), restart].into_iter().flatten();
+            lines.filter(|line| !line.is_empty()).for_each(output::line);
+        }
+        if !arguments.yes && !agreed("Stop this node? Type yes to stop it:", "yes") {
+            output::stderr_line("Nothing was stopped.");
+            return Ok(ExitCode::FAILURE);
+        }
+        let reply = node.stop(StopRequest { confirmed: true }).await?;
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            output::line(finishing(&reply));
+        }
+        wait_for_the_end(node, &reply).await?;
+        if arguments.temporary {
+            hearth_monitor::lifetime::allow_start(&arguments.node.folder());
+        }
+        if !arguments.node.json {
+            output::line(format!(
+                "Stopped. `{}` starts it again.",
+                arguments.node.command("hearth run --wait-for-cluster")
+            ));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+fn finishing(reply: &StopReply) -> String {
+    match &reply.finishing {
+        Some(pending) => {
+            format!("Stopping: the {} of slot {} is finished first ...", duty(pending.kind), pending.slot)
+        }
+        None => "Stopping ...".into(),
+    }
+}
+
+/// Waits until the node closes the connection, which it does last.
+async fn wait_for_the_end(node: Client, reply: &StopReply) -> Result<(), UiError> {
+    let mut subscription = node.follow()?;
+    let closed = async { while subscription.next().await.is_ok() {} };
+    let max_wait = Duration::from_millis(reply.within_ms).saturating_add(MAX_WAIT);
+    tokio::time::timeout(max_wait, closed)
+        .await
+        .map_err(|_| UiError::because(ErrorCode::TimedOut, "it still answers after the request to stop"))
+}

@@ -1,0 +1,338 @@
+//! `hearth update`.
+
+mod stopped;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::ensure;
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::updates::{
+    Fit, Installation, OperatorVersion, ReleaseView, UpdateChoice, UpdateRequest, UpdateState, UpdatesView,
+};
+
+use crate::words::{moment, now_ms};
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// Pause between two requests for the result of a check, and their number. A check takes at most a minute.
+const PAUSE: Duration = Duration::from_millis(200);
+const POLLS: u32 = 500;
+
+/// Options of `hearth update`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    /// Restart after the duty in progress, instead of waiting for a good time.
+    #[arg(long)]
+    now: bool,
+    /// Never install this version.
+    #[arg(long, conflicts_with_all = ["now", "cancel"])]
+    skip: bool,
+    /// Stop an update that waits for a good time.
+    #[arg(long, conflicts_with = "now")]
+    cancel: bool,
+    /// Only look for a release.
+    #[arg(long, conflicts_with_all = ["now", "skip", "cancel", "yes"])]
+    check: bool,
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    yes: bool,
+}
+
+impl Arguments {
+    /// Decision that needs no release.
+    const fn stops(&self) -> Option<UpdateChoice> {
+        match (self.skip, self.cancel) {
+            (true, _) => Some(UpdateChoice::Skip),
+            (_, true) => Some(UpdateChoice::Cancel),
+            _ => None,
+        }
+    }
+
+    /// Whether the command installs nothing. With `--json` alone, it asks no question.
+    const fn only_looks(&self) -> bool {
+        self.check || (self.node.json && !self.yes && !self.now)
+    }
+
+    /// Whether to install a release. `agrees` asks the owner.
+    ///
+    /// Errors: the owner does not agree. A script then learns that nothing has changed.
+    fn installs(&self, agrees: impl FnOnce() -> bool) -> anyhow::Result<bool> {
+        if self.only_looks() {
+            return Ok(false);
+        }
+        ensure!(self.yes || agrees(), "nothing has changed");
+        Ok(true)
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        match arguments.node.connect().await {
+            Ok(node) => with_node(arguments, node).await,
+            Err(error) if error.code == ErrorCode::NotRunning => stopped::update(arguments, false).await,
+            Err(error) => Err(error.into()),
+        }
+    })
+}
+
+/// Lets the running node update itself.
+async fn with_node(arguments: &Arguments, mut node: Client) -> anyhow::Result<ExitCode> {
+    let (updates, has_check_failed) = checked(&mut node).await?;
+    if let Some(choice) = arguments.stops() {
+        return Ok(decided(arguments, &node.update(UpdateRequest { choice }).await?));
+    }
+    if !arguments.node.json {
+        output::line(text(&updates, now_ms()));
+    }
+    let is_installed = matches!(updates.state, UpdateState::Installed { .. });
+    let needs_command =
+        !is_installed && updates.release.as_ref().is_some_and(|it| it.installation != Installation::ByItself);
+    if needs_command && !has_unsigned_release(&updates) && !arguments.only_looks() && stopped::can_replace() {
+        // The programs belong to the user of this command.
+        return stopped::update(arguments, true).await;
+    }
+    let is_open = match updates.state {
+        UpdateState::Available | UpdateState::Skipped => !needs_command,
+        UpdateState::Installed { .. } => true,
+        UpdateState::Fetching { .. } | UpdateState::Waiting { .. } => arguments.now,
+        _ => false,
+    };
+    let (choice, question) = if arguments.now {
+        (UpdateChoice::Now, "Restart into the new version now? Type yes to continue:")
+    } else {
+        (UpdateChoice::AtGoodTime, "Restart into the new version at a good time? Type yes to continue:")
+    };
+    if is_open && arguments.installs(|| agreed(question, "yes"))? {
+        return Ok(decided(arguments, &node.update(UpdateRequest { choice }).await?));
+    }
+    let shown = shown_as_json(arguments, &updates);
+    Ok(if has_check_failed { ExitCode::FAILURE } else { shown })
+}
+
+/// Looks for a release, and waits for the result. Returns also whether that failed.
+async fn checked(node: &mut Client) -> Result<(UpdatesView, bool), UiError> {
+    let before = node.update(UpdateRequest { choice: UpdateChoice::Check }).await?;
+    let mut updates = before.clone();
+    for _ in 0..POLLS {
+        if !updates.checking {
+            let has_failed = has_check_failed(&before, &updates);
+            return Ok((updates, has_failed));
+        }
+        tokio::time::sleep(PAUSE).await;
+        updates = node.status(StatusRequest {}).await?.node.updates;
+    }
+    Err(UiError::because(ErrorCode::TimedOut, "the check for a release has not ended"))
+}
+
+/// Shows the state after a decision.
+fn decided(arguments: &Arguments, updates: &UpdatesView) -> ExitCode {
+    if !arguments.node.json {
+        output::line(state(&updates.state, now_ms()));
+        updates.turn.iter().for_each(output::line);
+    }
+    shown_as_json(arguments, updates)
+}
+
+/// Prints the state with `--json`. The exit code shows whether there was a problem.
+fn shown_as_json(arguments: &Arguments, updates: &UpdatesView) -> ExitCode {
+    if arguments.node.json {
+        print_json(updates);
+    }
+    if has_failed(updates) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+/// Whether a check failed that was in progress `before`. Its release may be from an earlier one.
+fn has_check_failed(before: &UpdatesView, after: &UpdatesView) -> bool {
+    before.checking && after.problem.is_some() && after.checked_ms == before.checked_ms
+}
+
+/// Whether there is only a problem. A release from an earlier check is still a result for a decision.
+const fn has_failed(updates: &UpdatesView) -> bool {
+    updates.problem.is_some() && updates.release.is_none()
+}
+
+fn has_unsigned_release(updates: &UpdatesView) -> bool {
+    updates.release.as_ref().is_some_and(|release| release.page.is_some())
+}
+
+/// Updates as text.
+fn text(updates: &UpdatesView, now_ms: u64) -> String {
+    let mut lines = vec![format!("Hearth {}", env!("CARGO_PKG_VERSION")), state(&updates.state, now_ms)];
+    lines.extend(updates.turn.clone());
+    lines.extend(updates.problem.clone());
+    if let Some(key) = &updates.signed_by {
+        let channel = if updates.previews == Some(true) { "previews" } else { "stable releases" };
+        lines.push(format!("Channel: {channel}, signed with {}", output::plain(key)));
+    }
+    if let Some(release) = &updates.release {
+        lines.push(release_text(release));
+    }
+    let operators: Vec<String> = updates.operators.iter().map(operator).collect();
+    if !operators.is_empty() {
+        let basis = if has_unsigned_release(updates) { ", compared with your current version" } else { "" };
+        lines.push(format!("\nOther operators{basis}"));
+        lines.extend(operators);
+    }
+    lines.join("\n")
+}
+
+/// State of an update as a sentence.
+fn state(state: &UpdateState, now_ms: u64) -> String {
+    match state {
+        UpdateState::Unavailable => {
+            "This version does not look for updates, because its publisher has set no address for them.".into()
+        }
+        UpdateState::Current => "No newer release is known.".into(),
+        UpdateState::Available => "There is a newer release.".into(),
+        UpdateState::Skipped => "There is a newer release that you have skipped, or that failed here.".into(),
+        UpdateState::Fetching { percent } => format!("Fetching the new version: {percent} %."),
+        UpdateState::Waiting { until_ms: Some(until_ms) } => {
+            format!("The node restarts into the new version after {}.", moment(*until_ms, now_ms))
+        }
+        UpdateState::Waiting { until_ms: None } => {
+            "The node restarts into the new version as soon as that disturbs no duty.".into()
+        }
+        UpdateState::Restarting => "The node restarts into the new version.".into(),
+        UpdateState::Trial { from } => {
+            format!("The new version runs. If its duties fail in two epochs, {from} returns.")
+        }
+        UpdateState::Installed { version } => {
+            format!("{version} is installed. The node uses it after a restart.")
+        }
+    }
+}
+
+/// Release with its notes, and with the command that installs it.
+fn release_text(release: &ReleaseView) -> String {
+    let security = if release.security { " (closes a security hole)" } else { "" };
+    let mut lines = vec![format!("\nHearth {}{security}", release.version)];
+    lines.extend(release.notes.iter().map(|note| format!("  - {}", output::plain(note))));
+    lines.extend(
+        release.page.iter().map(|page| format!("  Release notes and downloads: {}", output::plain(page))),
+    );
+    match &release.installation {
+        Installation::ByItself => {}
+        Installation::Command { command } => lines.push(format!("  To install it: {}", output::plain(command))),
+        Installation::ByHand => lines.push("  Install it the way you installed Hearth.".into()),
+    }
+    lines.join("\n")
+}
+
+fn operator(operator: &OperatorVersion) -> String {
+    let OperatorVersion { cluster, name, program, fits, .. } = operator;
+    let fits = match fits {
+        Fit::Works => "works together with it",
+        Fit::TooOld => "must update first",
+        Fit::Unknown => "not known whether it works together",
+    };
+    format!("  {name} in {cluster}: {}, {fits}", program.as_deref().unwrap_or("unknown version"))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Command {
+        #[command(flatten)]
+        arguments: Arguments,
+    }
+
+    #[test]
+    fn script_learns_that_nothing_changes_without_an_agreement() {
+        for (options, expected) in [
+            ("", None),
+            ("--now", None),
+            ("--now --json", None),
+            ("--yes", Some(true)),
+            ("--yes --json", Some(true)),
+            ("--json", Some(false)),
+            ("--check", Some(false)),
+        ] {
+            let words = ["update"].into_iter().chain(options.split_whitespace());
+            let arguments = Command::try_parse_from(words).ok().unwrap().arguments;
+            assert_eq!(arguments.installs(|| false).ok(), expected, "{options}");
+            assert_eq!(arguments.installs(|| true).ok(), Some(expected != Some(false)), "{options}");
+        }
+    }
+
+    #[test]
+    fn failed_check_is_reported_even_if_an_earlier_one_found_a_release() {
+        let view = |checking, checked_ms, problem: Option<&str>| UpdatesView {
+            checking,
+            checked_ms,
+            problem: problem.map(str::to_owned),
+            release: Some(ReleaseView::default()),
+            ..UpdatesView::default()
+        };
+        for (name, before, after, expected) in [
+            ("no answer", view(true, Some(1), None), view(false, Some(1), Some("404")), true),
+            ("the first one", view(true, None, None), view(false, None, Some("404")), true),
+            ("an answer", view(true, Some(1), Some("404")), view(false, Some(2), None), false),
+            ("an update was undone", view(true, Some(1), Some("x")), view(false, Some(2), Some("x")), false),
+            ("no check", view(false, None, Some("x")), view(false, None, Some("x")), false),
+        ] {
+            assert_eq!(has_check_failed(&before, &after), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn unsigned_release_is_shown_with_its_link() {
+        let page = "https://git.example/a/b/releases/tag/v9.0.0";
+        let release = ReleaseView { page: Some(page.into()), ..ReleaseView::default() };
+        assert!(release_text(&release).contains(&format!("Release notes and downloads: {page}")));
+    }
+
+    #[test]
+    fn release_is_shown_with_its_notes_and_the_versions_of_the_others() {
+        let operator = |name: &str, program: Option<&str>, fits| OperatorVersion {
+            cluster: "family".into(),
+            number: 2,
+            name: name.into(),
+            program: program.map(str::to_owned),
+            fits,
+        };
+        let command = "sudo apt install ./hearth_0.2.0_amd64.deb".to_owned();
+        let updates = UpdatesView {
+            state: UpdateState::Available,
+            release: Some(ReleaseView {
+                has_next_fork: false,
+                version: "0.2.0".into(),
+                notes: vec!["Blocks arrive earlier.".into()],
+                security: true,
+                installation: Installation::Command { command },
+                page: None,
+            }),
+            signed_by: Some("RWTq".into()),
+            operators: vec![
+                operator("Maya", Some("hearth 0.1.0"), Fit::Works),
+                operator("Tomás", Some("charon v1.2.0"), Fit::TooOld),
+                operator("Priya", None, Fit::Unknown),
+            ],
+            ..UpdatesView::default()
+        };
+        let text = text(&updates, 0);
+        for line in [
+            "There is a newer release.",
+            "Channel: stable releases, signed with RWTq",
+            "Hearth 0.2.0 (closes a security hole)",
+            "  - Blocks arrive earlier.",
+            "  To install it: sudo apt install ./hearth_0.2.0_amd64.deb",
+            "  Maya in family: hearth 0.1.0, works together with it",
+            "  Tomás in family: charon v1.2.0, must update first",
+            "  Priya in family: unknown version, not known whether it works together",
+        ] {
+            assert!(text.lines().any(|found| found == line), "no {line:?} in {text}");
+        }
+    }
+}

@@ -1,0 +1,351 @@
+//! `hearth validator deposit`.
+
+pub(crate) mod overrides;
+pub(crate) mod payer;
+pub(crate) mod start;
+mod state;
+
+use std::io::IsTerminal as _;
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::{Args, Subcommand};
+use hearth_api::alerts::AlertKind;
+use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
+use hearth_api::deposit::{
+    AnnounceDepositRequest, ConfirmOperatorRequest, DepositCheck, DepositFile, DepositProgress, DepositReply,
+    DepositRequest, DepositStep, FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
+};
+use hearth_api::keys::KeysRequest;
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
+use hearth_api::view::ClusterView;
+use hearth_types::typed::items;
+use hearth_types::{Gwei, ValidatorPubkey, Wei};
+use overrides::ForkOverride;
+use serde_json::{Value, json};
+use start::StartArguments;
+use state::{fetched, obstacles, own, signed, step, text};
+
+use crate::node::which::ClusterArguments;
+use crate::words::now_ms;
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth validator deposit`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+    #[command(flatten)]
+    fork: ForkOverride,
+}
+
+/// Subcommands of `hearth validator deposit`. Without one, the command shows the state and the next step.
+#[derive(Subcommand)]
+enum Command {
+    /// Check the next deposit, show its file for the launchpad, and tell the other operators.
+    Start(StartArguments),
+    #[command(flatten)]
+    Other(ClusterCommand),
+}
+
+/// Subcommands that need a cluster.
+#[derive(Subcommand)]
+enum ClusterCommand {
+    /// Tell the other operators that you sent the deposit.
+    Done,
+    /// Take back your announcement of a deposit: you did not send it, or a final block has it.
+    Undo,
+    /// Note that you compared the lock hash with an operator whose program cannot prove it, such as Charon.
+    Confirm {
+        /// Number of the operator.
+        operator: u8,
+        /// Note instead that this operator has told you of a tested backup.
+        #[arg(long)]
+        backup: bool,
+        /// Remove the note.
+        #[arg(long)]
+        undo: bool,
+    },
+    /// Sign deposits of other amounts, for operators who exchange signatures through Obol's API.
+    ///
+    /// The settings must name it (obol-api). Once enough operators have signed the same amounts, collect the
+    /// deposits with: hearth validator deposit fetch
+    Sign {
+        /// Amount for each validator in ETH.
+        #[arg(
+            long = "amount",
+            visible_alias = "deposit-amounts",
+            num_args = 1..,
+            value_name = "ETH",
+            default_value = "32"
+        )]
+        amounts: Vec<String>,
+        /// Public keys of validators. Default: all of the cluster
+        #[arg(
+            long = "validator",
+            visible_alias = "validator-public-keys",
+            num_args = 1..,
+            value_delimiter = ',',
+            value_name = "KEY"
+        )]
+        validators: Vec<ValidatorPubkey>,
+        /// Sign without the question. Without a terminal there is none.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Collect the deposits that enough operators signed there, and add them to the deposit files.
+    Fetch,
+}
+
+/// Facts before a deposit.
+struct Known {
+    cluster: ClusterView,
+    reply: DepositReply,
+    backup_tested: bool,
+    lacks_finality: bool,
+    is_after_unknown_fork: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let command = match &arguments.command {
+            Some(Command::Start(options)) => {
+                start::run(options, &mut node, &arguments.node, &arguments.which).await?;
+                return Ok(ExitCode::SUCCESS);
+            }
+            Some(Command::Other(command)) => Some(command),
+            None => None,
+        };
+
+        warn_of_upgrade(&mut node).await?;
+        let (answer, text) = perform(command, arguments, &mut node).await?;
+        if arguments.node.json {
+            print_json(&answer);
+        } else {
+            output::line(text);
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Tells of a network upgrade that this version or other operators don't support. A new validator may be activated after it.
+async fn warn_of_upgrade(node: &mut Client) -> anyhow::Result<()> {
+    let view = node.status(StatusRequest {}).await?;
+    for alert in view
+        .alerts
+        .iter()
+        .filter(|alert| matches!(alert.kind, AlertKind::NewRules { .. } | AlertKind::OperatorsNotReady { .. }))
+    {
+        output::stderr_line(crate::commands::status::alert_lines(&view, alert, now_ms()));
+    }
+    Ok(())
+}
+
+/// Performs a subcommand. Returns the result as JSON and as text.
+async fn perform(
+    command: Option<&ClusterCommand>,
+    Arguments { which, fork, .. }: &Arguments,
+    node: &mut Client,
+) -> anyhow::Result<(Value, String)> {
+    let id = which.of(node).await?;
+    let view = node.status(StatusRequest {}).await?;
+    // If no cluster fits, the node's refusal names the reason.
+    let shown = view.cluster(id).ok().flatten();
+    let announce = |progress| AnnounceDepositRequest { cluster: id, progress };
+    Ok(match command {
+        None => {
+            let verdict = verdict(shown, node, fork.checks()).await;
+            // The files come last, so they lack each validator that the verdict has seen as paid.
+            let known = ask(node, which, fork.checks()).await?;
+            let verdict = if is_due(&known.cluster) && known.reply.lido.is_none() { verdict } else { None };
+            (state_json(&known, verdict.as_ref()), text(&known, verdict.as_ref(), now_ms()))
+        }
+        Some(ClusterCommand::Done) => {
+            let reply = node.announce_deposit(announce(DepositProgress::Made)).await?;
+            let text = if shown.and_then(own).is_some() {
+                "The other operators are notified. `hearth validator deposit` shows when the deposit is on the chain."
+            } else {
+                "Noted. This counts for your last file from `hearth validator deposit file`, if you have not reported it before.\n\
+                 `hearth validator deposit` shows what the chain has, and what is announced to the other operators."
+            };
+            (json!(reply), text.into())
+        }
+        Some(ClusterCommand::Undo) => {
+            let reply = node.announce_deposit(announce(DepositProgress::NotMade)).await?;
+            (
+                json!(reply),
+                "It is taken back, and the other operators are notified. To see what remains: hearth validator deposit"
+                    .into(),
+            )
+        }
+        Some(ClusterCommand::Confirm { operator, backup, undo }) => {
+            let request = ConfirmOperatorRequest {
+                cluster: id,
+                seat: *operator,
+                confirmed: !undo,
+                backup: backup.then_some(true),
+            };
+            let reply = node.confirm_operator(request).await?;
+            let text = if *undo { "Removed the note." } else { "Noted on this computer." };
+            (json!(reply), text.into())
+        }
+        Some(ClusterCommand::Sign { amounts, validators, yes }) => {
+            let amounts = items(amounts).iter().map(|text| gwei(text)).collect::<anyhow::Result<_>>()?;
+            let planned = PlanDepositsRequest { cluster: id, validators: validators.clone(), amounts };
+            let shown = node.plan_deposits(planned.clone()).await?;
+            shown.sentences.iter().for_each(|sentence| output::stderr_line(output::plain(sentence)));
+            if !yes
+                && std::io::stdin().is_terminal()
+                && !agreed("Sign these deposits? Type yes to continue:", "yes")
+            {
+                bail!("nothing was signed");
+            }
+            let PlanDepositsRequest { cluster, validators, amounts } = planned;
+            let request = SignDepositsRequest { cluster, validators, amounts, seen: Some(shown.hash) };
+            let reply = node.sign_deposits(request).await?;
+            (json!(reply), signed(&reply))
+        }
+        Some(ClusterCommand::Fetch) => {
+            let reply = node.fetch_deposits(FetchDepositsRequest { cluster: id }).await?;
+            (json!(reply), fetched(&reply))
+        }
+    })
+}
+
+const fn is_due(cluster: &ClusterView) -> bool {
+    matches!(cluster.deposit.step, DepositStep::First { .. } | DepositStep::Rest { .. })
+}
+
+/// `None`: no deposit is due.
+async fn verdict(
+    cluster: Option<&ClusterView>,
+    node: &mut Client,
+    overrides: Vec<DepositCheck>,
+) -> Option<DepositVerdict> {
+    let cluster = cluster.filter(|cluster| is_due(cluster))?;
+    let verdict =
+        node.check_deposit(CheckDepositRequest { cluster: Some(cluster.id), keyshares: None, overrides }).await;
+    Some(verdict.unwrap_or_else(|error| DepositVerdict::Unknown {
+        reason: format!("{} {}", error.message, error.remedy),
+    }))
+}
+
+/// Reason why no deposit file may be uploaded. It covers each refusal of `hearth validator deposit file`.
+fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
+    match verdict {
+        Some(DepositVerdict::Lido { .. }) => None,
+        Some(DepositVerdict::Pay { .. }) => {
+            let mut reasons = Vec::from_iter(obstacles(known).into_iter().map(|obstacle| obstacle + "."));
+            reasons.extend(state::announcements(&known.cluster, now_ms()));
+            (!reasons.is_empty()).then(|| reasons.join(" "))
+        }
+        Some(
+            DepositVerdict::Manager { reason, .. }
+            | DepositVerdict::Refuse { reason, .. }
+            | DepositVerdict::Unknown { reason },
+        ) => Some(reason.clone()),
+        // The node has applied the verdict to Lido's files.
+        None if known.reply.lido.is_some() => None,
+        // Scripts read the keys and paths of a funded cluster here.
+        None if matches!(known.cluster.deposit.step, DepositStep::Complete) => None,
+        None => Some(format!("{}.", step(known))),
+    }
+}
+
+/// Amount of the one file that may be paid. The step can be older than the verdict. `None`: no payment is due.
+fn due_amount(cluster: &ClusterView, verdict: Option<&DepositVerdict>) -> Option<Gwei> {
+    match (verdict?, &cluster.deposit.step) {
+        (
+            DepositVerdict::Pay { next },
+            DepositStep::First { amount, .. } | DepositStep::Rest { amount, .. },
+        ) => next.file_amount.or(Some(*amount)),
+        _ => None,
+    }
+}
+
+fn state_json(known: &Known, verdict: Option<&DepositVerdict>) -> Value {
+    let Known { cluster, reply, backup_tested, .. } = known;
+    let withheld = withheld(known, verdict).or_else(|| reply.withheld.clone());
+    let amount = due_amount(cluster, verdict);
+    let is_listed = |file: &&DepositFile| {
+        withheld.is_none() && amount.is_none_or(|amount| file.deposits.iter().all(|it| it.amount == amount))
+    };
+    let files = Vec::from_iter(reply.files.iter().filter(is_listed));
+
+    json!({
+        "deposit": cluster.deposit,
+        "operators": cluster.seats.iter().map(|seat| (seat.number, seat.lock)).collect::<Vec<_>>(),
+        "chain": cluster.seats.iter().map(|seat| (seat.number, seat.chain)).collect::<Vec<_>>(),
+        "backup_tested": backup_tested,
+        "backups": cluster.seats.iter().filter(|seat| !seat.me).map(|seat| (seat.number, seat.backup)).collect::<Vec<_>>(),
+        "files": files,
+        "withheld": withheld,
+        "warnings": reply.warnings,
+        "verdict": verdict,
+    })
+}
+
+async fn ask(
+    node: &mut Client,
+    which: &ClusterArguments,
+    overrides: Vec<DepositCheck>,
+) -> anyhow::Result<Known> {
+    let cluster = which.of(node).await?;
+    let reply = node.deposit(DepositRequest { cluster, overrides }).await?;
+    let keys = node.keys(KeysRequest { cluster }).await?;
+    let view = node.status(StatusRequest {}).await?;
+    let found = view.cluster(cluster)?.cloned();
+    let Some(cluster) = found else { bail!("this node has no cluster") };
+    Ok(Known {
+        cluster,
+        reply,
+        backup_tested: keys.tested_ms.is_some(),
+        lacks_finality: view.node.lacks_finality,
+        is_after_unknown_fork: hearth_status::is_after_unknown_fork(&view),
+    })
+}
+
+/// Amount from ETH.
+pub(crate) fn gwei(text: &str) -> anyhow::Result<Gwei> {
+    match Wei::parse_eth(text).and_then(Wei::to_gwei_exact) {
+        Some(amount) => Ok(amount),
+        None => bail!("{text} is not an amount in ETH, such as 32 or 1.5"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::earnings::Coin;
+
+    use super::*;
+
+    #[test]
+    fn amounts_are_read_in_eth() {
+        for (text, amount) in [
+            ("32", Some(32_000_000_000)),
+            ("1.5", Some(1_500_000_000)),
+            ("0.000000001", Some(1)),
+            ("1.0000000001", None),
+            ("", None),
+            (".5", None),
+            ("-1", None),
+            ("1,5", None),
+            ("99999999999999999999", None),
+        ] {
+            assert_eq!(gwei(text).ok(), amount.map(Gwei::new), "{text}");
+            assert!(
+                amount.is_none_or(|amount| Coin::default().exact(amount) == format!("{text} ETH")),
+                "{text}"
+            );
+        }
+    }
+}

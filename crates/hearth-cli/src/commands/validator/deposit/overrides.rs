@@ -1,0 +1,51 @@
+//! Options that each override one check of a first deposit. No other option does, not even `--yes`.
+
+use clap::Args;
+use hearth_api::deposit::DepositCheck;
+use hearth_api::error::UiError;
+
+#[derive(Args)]
+pub(crate) struct ForkOverride {
+    /// Allow a first deposit although a network upgrade would keep the validator from working.
+    #[arg(long)]
+    override_fork_check: bool,
+}
+
+impl ForkOverride {
+    pub(crate) fn checks(&self) -> Vec<DepositCheck> {
+        if self.override_fork_check { vec![DepositCheck::Fork] } else { Vec::new() }
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct SharedOverrides {
+    #[command(flatten)]
+    fork: ForkOverride,
+    /// Allow a first deposit although an operator is offline, or lacks a tested backup or a proven key share.
+    #[arg(long)]
+    override_checklist: bool,
+}
+
+impl SharedOverrides {
+    pub(crate) fn checks(&self) -> Vec<DepositCheck> {
+        let mut checks = self.fork.checks();
+        if self.override_checklist {
+            checks.push(DepositCheck::Checklist);
+        }
+        checks
+    }
+}
+
+/// Adds the option that overrides a refusal, if there is one.
+pub(super) fn with_override_hint(reason: &str, check: Option<DepositCheck>) -> String {
+    let option = match check {
+        None => return reason.to_owned(),
+        Some(DepositCheck::Fork) => "--override-fork-check",
+        Some(DepositCheck::Checklist) => "--override-checklist",
+    };
+    format!("{reason} To accept this risk, add {option}.")
+}
+
+pub(crate) fn add_override_hint(error: UiError) -> UiError {
+    UiError { remedy: with_override_hint(&error.remedy, error.overridable), ..error }
+}

@@ -1,0 +1,67 @@
+//! The payer's proof of the withdrawal address.
+
+use std::io::IsTerminal as _;
+
+use anyhow::ensure;
+use clap::Args;
+use hearth_api::payment::AddressProof;
+
+use crate::prompt::answer;
+
+/// Option of the commands that pay.
+#[derive(Args)]
+pub(crate) struct PayerArguments {
+    /// The whole withdrawal address, copied from its wallet. Any account can then pay.
+    ///
+    /// Without it, the page in the browser pays only from that address, also with --yes. The other ways ask for it,
+    /// and with --yes they only warn.
+    #[arg(long, value_name = "ADDRESS")]
+    withdrawal_address: Option<String>,
+}
+
+impl PayerArguments {
+    /// Asks for the address if the options give no proof. Call it before anything prints that address.
+    pub(crate) fn proof(&self, in_browser: bool, yes: bool) -> anyhow::Result<AddressProof> {
+        if let Some(proof) = self.given(in_browser, yes) {
+            return Ok(proof);
+        }
+        ensure!(
+            std::io::stdin().is_terminal(),
+            "this command needs a confirmation. Without a terminal, add --yes and --withdrawal-address ADDRESS"
+        );
+
+        let pasted =
+            answer("Copy the whole withdrawal address from its wallet, not from Hearth or a chat. Paste it:");
+        Ok(AddressProof::Pasted { address: pasted.unwrap_or_default() })
+    }
+
+    /// A file or copied values can be sent by any account, so only the browser proves the sender.
+    fn given(&self, in_browser: bool, yes: bool) -> Option<AddressProof> {
+        match self.withdrawal_address.clone() {
+            Some(address) => Some(AddressProof::Pasted { address }),
+            None if in_browser => Some(AddressProof::Sender),
+            None => yes.then_some(AddressProof::Waived),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Shows: payer-proves-address
+    #[test]
+    fn yes_does_not_drop_the_proof_of_the_address_in_the_browser() {
+        let bare = PayerArguments { withdrawal_address: None };
+        let named = PayerArguments { withdrawal_address: Some("0x1".into()) };
+        for (in_browser, yes, expected) in [
+            (false, false, None),
+            (false, true, Some(AddressProof::Waived)),
+            (true, false, Some(AddressProof::Sender)),
+            (true, true, Some(AddressProof::Sender)),
+        ] {
+            assert_eq!(bare.given(in_browser, yes), expected);
+            assert_eq!(named.given(in_browser, yes), Some(AddressProof::Pasted { address: "0x1".into() }));
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! The next deposit, and `hearth validator deposit file`, which gets it as a file.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, bail, ensure};
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict, FileReceiver, PreparedFile};
+use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+
+use super::overrides::{ForkOverride, with_override_hint};
+use super::payer::PayerArguments;
+use super::state::{SHARED, obstacles, others};
+use super::{ask, warn_of_upgrade};
+use crate::given::path;
+use crate::commands::validator::stake::text::explanation;
+use crate::node::which::ClusterArguments;
+use crate::words::now_ms;
+use crate::node::NodeArguments;
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// Options of all ways to make the next deposit.
+#[derive(Args)]
+pub(crate) struct NextArguments {
+    /// Continue even if another operator has announced this deposit.
+    #[arg(long)]
+    anyway: bool,
+    #[command(flatten)]
+    fork: ForkOverride,
+    /// Deposit for validators in SSV Network: keyshares.json of their key ceremony.
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    keyshares: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) payer: PayerArguments,
+}
+
+/// Options of `hearth validator deposit file`.
+#[derive(Args)]
+pub(super) struct StartArguments {
+    /// Ask no question. Add --withdrawal-address, or that address is not proven.
+    #[arg(long)]
+    yes: bool,
+    /// Get the file for an Obol Validator Manager, which makes the deposit itself.
+    #[arg(long)]
+    manager: bool,
+    #[command(flatten)]
+    next: NextArguments,
+}
+
+impl NextArguments {
+    /// Request for the next deposit, if it can start. `file_for`: `None` for a transaction.
+    pub(crate) async fn request(
+        &self,
+        node: &mut Client,
+        which: &ClusterArguments,
+        file_for: Option<FileReceiver>,
+    ) -> anyhow::Result<PrepareStakeRequest> {
+        warn_of_upgrade(node).await?;
+        let keyshares = self.keyshares.as_ref().map(std::path::absolute).transpose()?;
+        let keyshares = keyshares.map(|file| file.display().to_string());
+        let cluster = if keyshares.is_some() { None } else { Some(self.ready_cluster(node, which).await?) };
+
+        let check =
+            CheckDepositRequest { cluster, keyshares: keyshares.clone(), overrides: self.fork.checks() };
+        let next = match node.check_deposit(check).await? {
+            DepositVerdict::Pay { next } => next,
+            DepositVerdict::Manager { next, .. } if file_for == Some(FileReceiver::Manager) => next,
+            DepositVerdict::Manager { reason, .. } => {
+                bail!("{reason} For the data, use: hearth validator deposit file --manager")
+            }
+            DepositVerdict::Refuse { reason, overridable: check @ Some(_) } => {
+                bail!(with_override_hint(&reason, check))
+            }
+            DepositVerdict::Lido { reason, .. }
+            | DepositVerdict::Refuse { reason, .. }
+            | DepositVerdict::Unknown { reason } => {
+                bail!("{reason}\nTo see earlier transactions: hearth validator transactions")
+            }
+        };
+        let request = PrepareStakeRequest::new(StakeKind::Deposit, &next.validator.to_string(), None);
+        Ok(PrepareStakeRequest {
+            anyway: self.anyway,
+            keyshares,
+            file_for,
+            overrides: self.fork.checks(),
+            ..request
+        })
+    }
+
+    async fn ready_cluster(
+        &self,
+        node: &mut Client,
+        which: &ClusterArguments,
+    ) -> anyhow::Result<hearth_types::ClusterId> {
+        let known = ask(node, which, self.fork.checks()).await?;
+        ensure!(known.cluster.shared.is_none(), SHARED);
+        let open = obstacles(&known);
+        ensure!(open.is_empty(), "not ready for a deposit:\n  {}", open.join("\n  "));
+
+        let announced = others(&known.cluster, now_ms());
+        ensure!(
+            announced.is_empty() || self.anyway,
+            "{} Call them first. A second deposit goes to the same withdrawal address and cannot be taken back. Then add --anyway.",
+            announced.join(" ")
+        );
+        Ok(known.cluster.id)
+    }
+}
+
+pub(super) async fn run(
+    StartArguments { yes, manager, next }: &StartArguments,
+    node: &mut Client,
+    arguments: &NodeArguments,
+    which: &ClusterArguments,
+) -> anyhow::Result<()> {
+    let receiver = if *manager { FileReceiver::Manager } else { FileReceiver::Launchpad };
+    let mut request = next.request(node, which, Some(receiver)).await?;
+    request.proof = Some(next.payer.proof(false, *yes)?);
+
+    let explained = node.prepare_stake(request.clone()).await?;
+    output::stderr_line(explanation(&explained));
+    ensure!(*yes || agreed("Type yes to get the file:", "yes"), "nothing was prepared");
+
+    let prepared = node.prepare_stake(PrepareStakeRequest { seen: Some(explained.hash), ..request }).await?;
+    let (number, file) = prepared.request.zip(prepared.file).context("the node has returned no file")?;
+    if arguments.json {
+        print_json(&file.file);
+        return Ok(());
+    }
+
+    output::line(instructions(&file));
+    if next.keyshares.is_none() {
+        output::line(format!("When it is sent, run: {}", arguments.command("hearth validator deposit done")));
+    }
+    output::line(format!(
+        "If you do not send it, run: {}",
+        arguments.command(&format!("hearth validator cancel-transaction {number}"))
+    ));
+    Ok(())
+}
+
+fn instructions(PreparedFile { file, instructions, page }: &PreparedFile) -> String {
+    let mut lines = instructions.clone();
+    lines.extend(page.iter().map(|page| format!("  Page  {page}")));
+    lines.push(format!("  File  {}", file.path));
+    lines.push("Pay for these validators, and for no others:".into());
+    lines.extend(file.deposits.iter().map(|deposit| format!("  {}", deposit.pubkey)));
+    lines.join("\n")
+}

@@ -1,0 +1,528 @@
+//! State of a deposit and its next step, as text.
+
+use hearth_api::deposit::{
+    BackupCheck, ChainCheck, DepositStep, DepositWord, FetchDepositsReply, LockCheck, SignDepositsReply,
+};
+use hearth_api::deposit_checklist::{ChecklistItem, open_checklist_items};
+use hearth_api::earnings::Coin;
+use hearth_api::payment::DepositVerdict;
+use hearth_api::view::{ClusterView, OperatorStatus};
+use hearth_types::Gwei;
+
+use super::Known;
+use super::overrides::with_override_hint;
+use crate::commands::validator::stake::address::summary;
+use crate::words::{deposit_queue, moment};
+use crate::output;
+
+/// Advice to an operator who reported this deposit as sent. The chain may not have it yet.
+const SENT: &str = "You sent a deposit. Wait until the chain has it. If you did not send it, or a final block has it, run: hearth validator deposit \
+     undo";
+/// Advice to an operator who announced this deposit, and has not reported it as sent.
+const BEGUN: &str = "You announced this deposit. To see it: hearth validator transactions. If you sent its file, run: hearth validator deposit \
+                     done. Otherwise, run: hearth validator deposit undo";
+/// Advice to a member of a shared stake.
+pub(super) const SHARED: &str =
+    "This stake is shared, so only its Safe deposits. For the next step, run: hearth safe";
+
+/// Missing steps before the next deposit, one sentence each.
+pub(super) fn obstacles(known: &Known) -> Vec<String> {
+    let Known { cluster, backup_tested, .. } = known;
+    match &cluster.deposit.step {
+        DepositStep::First { .. } | DepositStep::Rest { .. } if known.reply.lido.is_none() => {}
+        // The other steps do not matter then.
+        _ => return vec![step(known)],
+    }
+
+    let open = open_checklist_items(&cluster.seats, *backup_tested).into_iter();
+    Vec::from_iter(open.map(|(item, seat)| match item {
+        ChecklistItem::OwnBackup => {
+            "Your backup is not tested. Run: hearth backup create FILE, then hearth backup test FILE".into()
+        }
+        ChecklistItem::KeyShare => format!("{}: {}", subject(seat), lock(seat, cluster)),
+        ChecklistItem::Backup => format!("{}: {}", subject(seat), backup(seat)),
+        ChecklistItem::Chain => format!("{}: {}", subject(seat), chain(seat)),
+    }))
+}
+
+/// Name of an operator at the start of a line.
+fn subject(seat: &OperatorStatus) -> String {
+    if seat.me { "This node".into() } else { seat.called_first() }
+}
+
+/// Whether an operator's node can perform duties, as the end of "Maya: …".
+fn chain(seat: &OperatorStatus) -> &'static str {
+    match seat.chain {
+        ChainCheck::Following => "follows the chain",
+        ChainCheck::Unknown => "has not reported yet whether it follows the chain. Wait a minute",
+        ChainCheck::NoExecution => "has a beacon node without an execution client. Start the execution client",
+        ChainCheck::Syncing => "has a beacon node that is still syncing. Wait until it follows the chain",
+        ChainCheck::NoBeaconNode => "has no beacon node that works. It cannot perform duties without one",
+        ChainCheck::Offline => "is offline. Its computer is off, or Hearth does not run there",
+        ChainCheck::Incompatible => "runs a version that does not fit this node. Ask for an update",
+        ChainCheck::NotReported => {
+            "runs another program, so it is not known whether it follows the chain. Ask this operator"
+        }
+        ChainCheck::OlderVersion => {
+            "runs an older Hearth, so it is not known whether it follows the chain. Ask this operator"
+        }
+    }
+}
+
+/// Backup of another operator, as the end of "Maya: …".
+fn backup(seat: &OperatorStatus) -> String {
+    match seat.backup {
+        BackupCheck::Tested => "has a tested backup".into(),
+        BackupCheck::Confirmed => "has a tested backup, confirmed by you".into(),
+        BackupCheck::Missing => "has no tested backup. A new one shows here within two minutes".into(),
+        BackupCheck::NotReported => format!(
+            "does not report a backup. Ask whether it is tested, then run: hearth validator deposit confirm {} --backup",
+            seat.number
+        ),
+    }
+}
+
+/// Announcement of this operator about this deposit.
+pub(super) fn own(cluster: &ClusterView) -> Option<&DepositWord> {
+    let me = cluster.seats.iter().find(|seat| seat.me)?.number;
+    cluster.deposit.said.iter().find(|word| word.seat == me)
+}
+
+/// Announcements of other operators about this deposit.
+pub(super) fn others(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
+    let mine = |word: &&DepositWord| cluster.seats.iter().any(|seat| seat.me && seat.number == word.seat);
+    let said = cluster.deposit.said.iter().filter(|word| !mine(word));
+    said.map(|word| {
+        let seat = cluster.seats.iter().find(|seat| seat.number == word.seat);
+        let name = seat.map_or_else(|| format!("Operator {}", word.seat), OperatorStatus::called_first);
+        let at = moment(word.at_ms, now_ms);
+        if word.made {
+            format!("{name} made this deposit at {at}.")
+        } else {
+            format!("{name} has been making this deposit since {at}.")
+        }
+    })
+    .collect()
+}
+
+/// All announcements, with advice about the own one.
+pub(super) fn announcements(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
+    let own = own(cluster).map(|word| if word.made { SENT } else { BEGUN }.to_owned());
+    others(cluster, now_ms).into_iter().chain(own).collect()
+}
+
+/// State of an operator's lock and key share, as the end of "Maya: …".
+fn lock(seat: &OperatorStatus, cluster: &ClusterView) -> String {
+    let compare = || {
+        format!(
+            "Compare the lock hash with this operator ({}), then run: hearth validator deposit confirm {}",
+            cluster.id.abbreviated(),
+            seat.number
+        )
+    };
+    match seat.lock {
+        LockCheck::Proven => "same lock, key share proven".into(),
+        LockCheck::Confirmed => "same lock, confirmed by you".into(),
+        LockCheck::Unknown => "not reached yet. The node must be running".into(),
+        LockCheck::NotReported => {
+            format!("runs another program, which cannot prove its key share. {}", compare())
+        }
+        LockCheck::OlderVersion => {
+            format!(
+                "runs an older Hearth, which cannot prove its key share. Ask for an update. Or: {}",
+                compare()
+            )
+        }
+        LockCheck::InValidatorClient => {
+            format!("has its key share in a validator client, which cannot prove it. {}", compare())
+        }
+        LockCheck::OtherLock => {
+            "has another cluster lock. Do not deposit. Find out which operator has the right files".into()
+        }
+        LockCheck::NoKeyShare => "could not sign with its key share. Do not deposit until it can".into(),
+    }
+}
+
+/// State of the deposit on the chain.
+pub(super) fn step(Known { cluster, reply, lacks_finality, is_after_unknown_fork, .. }: &Known) -> String {
+    let money = |amount: &Gwei| Coin::of(&reply.network).exact(amount.get());
+    match &cluster.deposit.step {
+        DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
+            if let Some(reason) = &reply.withheld {
+                let reason = with_override_hint(reason, reply.overridable);
+                return format!("Upload no deposit file to Lido. {}", reason.trim_end_matches('.'));
+            }
+            let page = reply.lido.as_deref().unwrap_or_default();
+            let file = reply.files.first();
+            format!(
+                "Lido brings the stake. Do not deposit, because Lido would keep it. When all backups are tested, pay the \
+                 bond at {page} and upload {}",
+                file.map_or("the deposit file of another operator", |file| &file.path)
+            )
+        }
+        DepositStep::Unknown => "The state of the chain is unknown. The node needs a beacon node".into(),
+        DepositStep::First { .. } if *is_after_unknown_fork => {
+            hearth_text::text!("task.notFoundAfterFork").trim_end_matches('.').into()
+        }
+        DepositStep::First { amount, whole: true, .. } => format!(
+            "No deposit yet. This plan has no small first deposit. The full {} is sent at once, so the withdrawal address cannot be checked before",
+            money(amount)
+        ),
+        DepositStep::First { amount, blind, .. } => format!(
+            "No deposit yet. A small one of {} comes first, and fixes the withdrawal address{}",
+            money(amount),
+            if *blind {
+                ". Your beacon node does not report pending deposits, so this one is visible only when the validator exists"
+            } else {
+                ""
+            }
+        ),
+        DepositStep::Settling { .. } if *lacks_finality => {
+            "The first deposit is in a new block. Wait until the chain finalizes again".into()
+        }
+        DepositStep::Settling { .. } => {
+            "The first deposit is in a new block. Wait until that is final, about 15 minutes".into()
+        }
+        DepositStep::Rest { missing, .. } => {
+            format!("The chain has the withdrawal address of your plan. The rest is {}", money(missing))
+        }
+        DepositStep::Complete => "The planned stake is deposited. Do not deposit again".into(),
+        DepositStep::Vanished => hearth_text::text!("payment.vanished").trim_end_matches('.').into(),
+        DepositStep::Elsewhere { found, planned, .. } => format!(
+            "DO NOT DEPOSIT. The chain sends the stake to {found}, your plan says {planned}. Call the other operators"
+        ),
+    }
+}
+
+/// The view follows one beacon node, so the verdict of all of them comes first.
+fn checked_step(known: &Known, verdict: Option<&DepositVerdict>) -> String {
+    match verdict {
+        None => format!("{}.", step(known)),
+        Some(DepositVerdict::Pay { next }) => {
+            format!("{}.\n  Address    {}", step(known), summary("", &next.controller))
+        }
+        Some(DepositVerdict::Manager { reason, .. }) => format!("{}.\n  Address    {reason}", step(known)),
+        Some(DepositVerdict::Refuse { reason, overridable }) => with_override_hint(reason, *overridable),
+        Some(DepositVerdict::Lido { reason, .. } | DepositVerdict::Unknown { reason }) => reason.clone(),
+    }
+}
+
+pub(super) fn text(known: &Known, verdict: Option<&DepositVerdict>, now_ms: u64) -> String {
+    let Known { cluster, reply, backup_tested, .. } = known;
+    let mut lines = vec![
+        format!(
+            "{}: {} on {}",
+            cluster.name,
+            output::counted(usize::try_from(cluster.validators).unwrap_or(usize::MAX), "validator"),
+            reply.network
+        ),
+        format!("  Chain      {}", checked_step(known, verdict)),
+        format!(
+            "  Backup     {}.",
+            if *backup_tested {
+                "Tested"
+            } else {
+                "Not tested. Run: hearth backup create FILE, then hearth backup test FILE"
+            }
+        ),
+    ];
+    lines.extend(reply.warnings.iter().map(|warning| format!("  Warning    {warning}")));
+    if let Some(queue) = &cluster.deposit.queue {
+        let note =
+            if queue.active_ms.is_some() { " This is an estimate, and it changes with the queue." } else { "" };
+        lines.push(format!("  Queue      {}.{note}", deposit_queue(queue, now_ms)));
+    }
+    let seats = cluster.seats.iter().filter(|seat| !seat.me);
+    lines.extend(seats.clone().map(|seat| format!("  Backups    {}: {}.", seat.called_first(), backup(seat))));
+    lines.extend(seats.map(|seat| format!("  Operators  {}: {}.", seat.called_first(), lock(seat, cluster))));
+    lines.extend(cluster.seats.iter().map(|seat| format!("  Duties     {}: {}.", subject(seat), chain(seat))));
+    // Until its block is final, an announcement stays. Meanwhile the step says more.
+    if !matches!(cluster.deposit.step, DepositStep::Settling { .. } | DepositStep::Complete) {
+        lines
+            .extend(announcements(cluster, now_ms).iter().map(|announced| format!("  Announced  {announced}")));
+    }
+    if cluster.shared.is_some() {
+        lines.push(SHARED.into());
+    } else if obstacles(known).is_empty() && cluster.deposit.said.is_empty() {
+        lines.extend(verdict.and_then(advice).map(str::to_owned));
+    }
+    lines.join("\n")
+}
+
+const fn advice(verdict: &DepositVerdict) -> Option<&'static str> {
+    match verdict {
+        DepositVerdict::Pay { .. } => Some(
+            "Ready. The owner of the withdrawal address runs: hearth validator deposit send --browser\n\
+             Or, for the launchpad: hearth validator deposit file",
+        ),
+        DepositVerdict::Manager { .. } => Some("For the data, run: hearth validator deposit file --manager"),
+        DepositVerdict::Lido { .. } | DepositVerdict::Refuse { .. } | DepositVerdict::Unknown { .. } => None,
+    }
+}
+
+pub(super) fn signed(SignDepositsReply { deposits }: &SignDepositsReply) -> String {
+    let deposits = output::counted(usize::try_from(*deposits).unwrap_or(usize::MAX), "deposit");
+    format!("Signed {deposits}. When enough operators have signed the same, run: hearth validator deposit fetch")
+}
+
+/// Result of collecting partial signatures.
+pub(super) fn fetched(FetchDepositsReply { files, incomplete, elsewhere }: &FetchDepositsReply) -> String {
+    let result = if files.is_empty() {
+        "There are no new deposits."
+    } else {
+        "The node has stored new deposits.\n\
+         To check and pay the next one: hearth validator deposit\n\
+         To add stake to an active validator: hearth validator top-up"
+    };
+
+    let mut lines = vec![result.to_owned()];
+    if *incomplete > 0 {
+        lines.push(format!("Not signed by enough operators: {incomplete}"));
+    }
+    if *elsewhere > 0 {
+        lines.push(format!("Not used, because signed for another withdrawal address: {elsewhere}"));
+        lines.push("Call the other operators.".into());
+    }
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::controller::{ControllerKind, StakeAddressReply};
+    use hearth_api::deposit::{DepositDetail, DepositFile, DepositReply, DepositView};
+    use hearth_api::payment::NextDeposit;
+    use hearth_api::view::ClusterStage;
+    use hearth_testkit::cluster_view;
+    use hearth_types::{ClusterId, ValidatorPubkey};
+
+    use super::*;
+
+    fn eths(amount: u64) -> Gwei {
+        Gwei::new(amount * 1_000_000_000)
+    }
+
+    fn known(step: DepositStep, lock: LockCheck) -> Known {
+        let seat = |number, me, lock| OperatorStatus {
+            number,
+            me,
+            lock,
+            chain: ChainCheck::Following,
+            backup: BackupCheck::Tested,
+            nickname: Some(if me { "Maya" } else { "Sam" }.into()),
+            ..OperatorStatus::default()
+        };
+        let file = |amount| DepositFile {
+            path: format!("/data/{amount}"),
+            hash: String::new(),
+            deposits: vec![DepositDetail {
+                pubkey: ValidatorPubkey::new([1; 48]),
+                amount: eths(amount),
+                withdrawal_address: "0x000000000000000000000000000000000000dEaD".into(),
+            }],
+        };
+        let reply = DepositReply {
+            network: "hoodi".into(),
+            launchpad: Some("https://launchpad".into()),
+            top_up: Some("https://launchpad/top-up".into()),
+            files: vec![file(1), file(32)],
+            ..DepositReply::default()
+        };
+        let cluster = ClusterView {
+            id: ClusterId::new([7; 32]),
+            name: "Supper".into(),
+            stage: ClusterStage::Queued,
+            needed: 2,
+            threshold: 2,
+            seats: vec![seat(1, true, LockCheck::Proven), seat(2, false, lock)],
+            deposit: DepositView { step, ..DepositView::default() },
+            ..cluster_view()
+        };
+        Known { cluster, reply, backup_tested: true, lacks_finality: false, is_after_unknown_fork: false }
+    }
+
+    /// Text with a verdict that allows the deposit.
+    fn payable(known: &Known) -> String {
+        text(known, Some(&pay(1)), 0)
+    }
+
+    fn pay(eth: u64) -> DepositVerdict {
+        let controller = StakeAddressReply {
+            found_client: None,
+            kind: ControllerKind::Account,
+            summary: String::new(),
+            details: Vec::new(),
+            warning: false,
+        };
+        let next = NextDeposit {
+            validator: ValidatorPubkey::new([1; 48]),
+            has_transaction: true,
+            file_amount: Some(eths(eth)),
+            controller,
+        };
+        DepositVerdict::Pay { next }
+    }
+
+    fn first() -> DepositStep {
+        DepositStep::First { validators: 1, amount: eths(1), whole: false, blind: false }
+    }
+
+    #[test]
+    fn fetch_names_the_checked_way_and_no_file() {
+        let files = vec!["deposit-data-8eth.json".into()];
+        let shown = fetched(&FetchDepositsReply { files, incomplete: 0, elsewhere: 0 });
+        assert!(shown.contains("hearth validator deposit") && !shown.contains(".json"), "{shown}");
+    }
+
+    #[test]
+    fn rest_follows_only_if_the_chain_has_the_planned_address() {
+        let rest = DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) };
+        assert!([first(), rest].into_iter().all(|step| obstacles(&known(step, LockCheck::Proven)).is_empty()));
+        let elsewhere = DepositStep::Elsewhere { validators: 1, found: "0x1".into(), planned: "0x2".into() };
+        for step in
+            [DepositStep::Unknown, DepositStep::Settling { validators: 1 }, DepositStep::Complete, elsewhere]
+        {
+            let known = known(step.clone(), LockCheck::Proven);
+            assert!(!obstacles(&known).is_empty(), "{step:?}");
+            let listed = crate::commands::validator::deposit::state_json(&known, None)["files"].as_array().unwrap().len();
+            assert_eq!(listed, if matches!(step, DepositStep::Complete) { 2 } else { 0 }, "{step:?}");
+        }
+    }
+
+    #[test]
+    fn json_lists_no_file_that_start_would_refuse() {
+        let listed = |known: &Known, eth| {
+            let json = crate::commands::validator::deposit::state_json(known, Some(&pay(eth)));
+            let paths = Vec::from_iter(json["files"].as_array().unwrap().iter().map(|it| it["path"].clone()));
+            assert_eq!(paths.is_empty(), json["withheld"].is_string(), "{json}");
+            paths
+        };
+        let ready = || known(first(), LockCheck::Proven);
+        assert_eq!(listed(&ready(), 1), ["/data/1"]);
+        assert_eq!(listed(&ready(), 32), ["/data/32"], "the verdict is newer than the step");
+
+        let faults: [fn(&mut Known); 6] = [
+            |it| it.cluster.deposit.said = vec![DepositWord { seat: 2, made: true, at_ms: 0 }],
+            |it| it.cluster.deposit.said = vec![DepositWord { seat: 1, made: false, at_ms: 0 }],
+            |it| it.backup_tested = false,
+            |it| it.cluster.seats[1].backup = BackupCheck::Missing,
+            |it| it.cluster.seats[1].lock = LockCheck::OtherLock,
+            |it| it.cluster.seats[1].chain = ChainCheck::Offline,
+        ];
+        for (number, fault) in faults.into_iter().enumerate() {
+            let mut known = ready();
+            fault(&mut known);
+            assert!(listed(&known, 1).is_empty(), "fault {number}");
+        }
+    }
+
+    #[test]
+    fn no_deposit_starts_if_lido_brings_the_stake() {
+        let mut known = known(first(), LockCheck::Proven);
+        known.reply.lido = Some("https://csm".into());
+        known.reply.files.remove(0);
+        assert!(obstacles(&known).concat().contains("bond at https://csm and upload /data/32"));
+        assert!(!payable(&known).contains("hearth validator deposit file"));
+
+        known.reply.files.clear();
+        known.reply.withheld = Some("A key share was copied.".into());
+        let shown = payable(&known);
+        assert!(shown.contains("was copied") && !shown.contains("https://csm"), "{shown}");
+    }
+
+    #[test]
+    fn terminal_is_not_ready_while_the_verdict_is_against_the_deposit() {
+        let known =
+            known(DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) }, LockCheck::Proven);
+        assert!(payable(&known).contains("Ready."));
+
+        let reason = "The second beacon node differs.".to_owned();
+        for verdict in [
+            DepositVerdict::Refuse { reason: reason.clone(), overridable: None },
+            DepositVerdict::Unknown { reason: reason.clone() },
+        ] {
+            assert_eq!(crate::commands::validator::deposit::state_json(&known, Some(&verdict))["files"], serde_json::json!([]));
+            let text = text(&known, Some(&verdict), 0);
+            assert!(text.contains(&reason) && !text.contains("Ready") && !text.contains("31 ETH"), "{text}");
+        }
+    }
+
+    #[test]
+    fn operators_with_an_unconfirmed_lock_are_listed_with_advice() {
+        for (lock, ready, said) in [
+            (LockCheck::Proven, true, "key share proven"),
+            (LockCheck::Confirmed, true, "confirmed by you"),
+            (LockCheck::Unknown, false, "must be running"),
+            (LockCheck::NotReported, false, "hearth validator deposit confirm 2"),
+            (LockCheck::OlderVersion, false, "Ask for an update"),
+            (LockCheck::InValidatorClient, false, "hearth validator deposit confirm 2"),
+            (LockCheck::OtherLock, false, "Do not deposit"),
+            (LockCheck::NoKeyShare, false, "Do not deposit"),
+        ] {
+            let known = known(first(), lock);
+            assert_eq!(obstacles(&known).is_empty(), ready, "{lock:?}");
+            let text = payable(&known);
+            assert!(text.contains(said) && text.contains("Sam"), "{lock:?}: {text}");
+            assert_eq!(text.contains("hearth validator deposit file"), ready, "{lock:?}: {text}");
+        }
+    }
+
+    #[test]
+    fn deposit_waits_for_the_backup_of_every_operator() {
+        let open = |backup| {
+            let mut known = known(first(), LockCheck::Proven);
+            known.cluster.seats[1].backup = backup;
+            obstacles(&known).join("\n")
+        };
+        assert_eq!([open(BackupCheck::Tested), open(BackupCheck::Confirmed)], ["", ""]);
+        assert!(open(BackupCheck::Missing).starts_with("Sam: has no tested backup"));
+        assert!(open(BackupCheck::NotReported).ends_with("hearth validator deposit confirm 2 --backup"));
+    }
+
+    #[test]
+    fn deposit_waits_for_every_operator_that_cannot_perform_duties() {
+        for (chain, ready, said) in [
+            (ChainCheck::Following, true, "follows the chain"),
+            (ChainCheck::Unknown, false, "Wait a minute"),
+            (ChainCheck::NoExecution, false, "Start the execution client"),
+            (ChainCheck::Syncing, false, "still syncing"),
+            (ChainCheck::NoBeaconNode, false, "no beacon node"),
+            (ChainCheck::Offline, false, "is offline"),
+            (ChainCheck::Incompatible, false, "Ask for an update"),
+            (ChainCheck::NotReported, true, "not known"),
+            (ChainCheck::OlderVersion, true, "not known"),
+        ] {
+            for (position, name) in ["This node", "Sam"].into_iter().enumerate() {
+                let mut known = known(first(), LockCheck::Proven);
+                known.cluster.seats[position].chain = chain;
+                assert_eq!(obstacles(&known).is_empty(), ready, "{chain:?}");
+                let text = payable(&known);
+                let line = text.lines().find(|line| line.contains(&format!("Duties     {name}:"))).unwrap();
+                assert!(line.contains(said), "{chain:?}: {line}");
+                assert_eq!(text.contains("hearth validator deposit file"), ready, "{chain:?}: {text}");
+            }
+        }
+    }
+
+    #[test]
+    fn announcements_of_others_are_separate_from_own() {
+        let mut known = known(first(), LockCheck::Proven);
+        known.cluster.deposit.said = vec![DepositWord { seat: 2, made: true, at_ms: 0 }];
+        assert!(others(&known.cluster, 0)[0].starts_with("Sam made this deposit"));
+        known.cluster.deposit.said = vec![DepositWord { seat: 1, made: false, at_ms: 0 }];
+        assert!(others(&known.cluster, 0).is_empty());
+        assert!(payable(&known).contains("hearth validator deposit undo"));
+        known.cluster.deposit.said = vec![DepositWord { seat: 1, made: true, at_ms: 0 }];
+        assert!(!payable(&known).contains("Ready"), "it would be paid twice");
+        assert!(payable(&known).contains(SENT));
+    }
+
+    #[test]
+    fn amounts_are_in_the_currency_of_the_network() {
+        let rest = DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) };
+        for (network, missing) in [("hoodi", "31 ETH"), ("gnosis", "0.96875 GNO")] {
+            let mut known = known(rest.clone(), LockCheck::Proven);
+            known.reply.network = network.into();
+            assert!(payable(&known).contains(missing), "{network}: {}", payable(&known));
+        }
+    }
+}

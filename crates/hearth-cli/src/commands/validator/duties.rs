@@ -1,0 +1,173 @@
+//! `hearth validator duties`.
+
+use std::collections::BTreeSet;
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
+use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
+use hearth_api::view::ClusterView;
+use hearth_types::{DutyKind, ValidatorIndex};
+
+use crate::node::which::{ClusterArguments, shown_number};
+use crate::words::{duty, moment, now_ms};
+use crate::node::{NodeArguments, asking};
+use crate::output::print_json;
+use crate::output;
+
+const DEFAULT_LIMIT: u32 = 20;
+
+/// Options of `hearth validator duties`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+    /// Show only missed duties.
+    #[arg(long)]
+    misses: bool,
+    /// Show only duties of this validator.
+    #[arg(long, value_name = "INDEX")]
+    validator: Option<u64>,
+    /// Number of duties to show, newest first, at most 500.
+    #[arg(long, default_value_t = DEFAULT_LIMIT, value_name = "NUMBER")]
+    limit: u32,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let wanted = arguments.which.of(&mut node).await?;
+        let request = DutiesRequest {
+            cluster: wanted,
+            validator: arguments.validator.map(ValidatorIndex::new),
+            only_misses: arguments.misses,
+            before: None,
+            limit: Some(arguments.limit),
+        };
+        let reply = node.duties(request).await?;
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            let mut clusters = node.status(StatusRequest {}).await?.clusters;
+            clusters.retain(|cluster| wanted.is_none_or(|id| id == cluster.id));
+            for wait in BTreeSet::from_iter(clusters.iter().filter_map(wait_line)) {
+                output::line(wait);
+            }
+            output::line(text(&reply, &clusters, arguments.misses, now_ms()));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Wait of a cluster, which explains its latest misses and the duties that the list lacks.
+fn wait_line(cluster: &ClusterView) -> Option<String> {
+    let sentence = if cluster.another_signs { &cluster.health.sentence } else { cluster.pause.as_ref()? };
+    Some(format!("{sentence}\nDuties of this wait count, unless another program had the validator.\n"))
+}
+
+fn text(reply: &DutiesReply, clusters: &[ClusterView], misses: bool, now_ms: u64) -> String {
+    if reply.duties.is_empty() {
+        let nothing = if misses { "No duty was missed" } else { "There was no duty" };
+        return format!("{nothing} in the last month.");
+    }
+    let has_several = reply.duties.iter().map(|duty| duty.cluster).collect::<BTreeSet<_>>().len() > 1;
+    let named = |record: &DutyRecord| {
+        let cluster = clusters.iter().find(|cluster| cluster.id == record.cluster);
+        let name = match cluster {
+            Some(cluster) if has_several => format!("  {}", cluster.name),
+            _ => String::new(),
+        };
+        record_lines(record, &name, &signers(record, cluster), now_ms)
+    };
+    let mut lines: Vec<String> = reply.duties.iter().map(named).collect();
+    if reply.more {
+        lines.push("There are more duties. To show them, use --limit.".into());
+    }
+    lines.join("\n")
+}
+
+/// Numbers of the operators that signed. Of a cluster that is gone, only their positions are known.
+fn signers(record: &DutyRecord, cluster: Option<&ClusterView>) -> String {
+    let number = |position: &u8| match cluster {
+        Some(cluster) => shown_number(cluster, *position).to_string(),
+        None => format!("position {position}"),
+    };
+    record.signers.iter().map(number).collect::<Vec<_>>().join(", ")
+}
+
+fn record_lines(record: &DutyRecord, cluster: &str, signers: &str, now_ms: u64) -> String {
+    let validators =
+        output::counted(usize::try_from(record.validator_count).unwrap_or(usize::MAX), "validator");
+    let head = format!(
+        "{}{cluster}  slot {}  {} for {validators}",
+        moment(record.due_ms, now_ms),
+        record.slot,
+        duty(record.kind)
+    );
+    match &record.outcome {
+        DutyOutcome::Waiting => format!("{head}: pending"),
+        DutyOutcome::Sent => {
+            format!("{head}: sent{}; signed by {signers}{}", times(&record.trace), on_chain(record))
+        }
+        DutyOutcome::Missed { stage, code, sentence, suggestion, detail } => {
+            let suggestion = suggestion.as_deref().map(|text| format!(" {text}")).unwrap_or_default();
+            let result = match record.mark() {
+                Mark::Missed => "MISSED",
+                Mark::Waiting => "result unknown; this node stopped",
+                Mark::Done | Mark::Late => "done by the other operators; this node stopped",
+            };
+            let detail = if detail.is_empty() { String::new() } else { format!(": {detail}") };
+            format!(
+                "{head}: {result} at \"{}\"\n      {sentence}{suggestion}\n      ({code}{detail}){}",
+                stage_name(*stage),
+                on_chain(record)
+            )
+        }
+    }
+}
+
+/// Line about a duty on the chain. Empty if that is unknown.
+fn on_chain(record: &DutyRecord) -> String {
+    const BEFORE: &str = "\n      ";
+    let Some(on_chain) = &record.on_chain else { return String::new() };
+    let found = on_chain.delays.iter().flatten().count();
+    let all = on_chain.delays.len();
+    if record.kind == DutyKind::Proposer {
+        let has =
+            if found > 0 { "on the chain" } else { "NOT ON THE CHAIN: the slot has another block, or none" };
+        return format!("{BEFORE}{has}");
+    }
+    let after = match on_chain.worst() {
+        Some(1) => "in the next block".to_owned(),
+        Some(slots) if !on_chain.is_late() => format!("in the next block, {slots} slots later"),
+        Some(slots) => format!("LATE, up to {slots} slots later"),
+        None => String::new(),
+    };
+    match (found, on_chain.settled) {
+        (0, false) => String::new(),
+        (0, true) => format!("{BEFORE}NOT ON THE CHAIN: no block has it"),
+        (found, _) if found == all => format!("{BEFORE}on the chain {after}"),
+        (found, true) => format!("{BEFORE}ON THE CHAIN FOR ONLY {found} of {all} ({after})"),
+        (found, false) => format!("{BEFORE}on the chain for {found} of {all} so far ({after})"),
+    }
+}
+
+/// Name of a stage.
+const fn stage_name(stage: DutyStage) -> &'static str {
+    match stage {
+        DutyStage::Fetch => "Ask beacon node",
+        DutyStage::Agree => "Agree",
+        DutyStage::Sign => "Sign",
+        DutyStage::Collect => "Sign together",
+        DutyStage::Submit => "Send",
+    }
+}
+
+fn times(trace: &Trace) -> String {
+    let stages = [("agreed", trace.agreed_ms), ("signed", trace.complete_ms), ("sent", trace.sent_ms)];
+    let shown: Vec<String> =
+        stages.iter().filter_map(|(name, ms)| ms.map(|ms| format!("{name} {ms} ms"))).collect();
+    if shown.is_empty() { String::new() } else { format!(" ({} after it was due)", shown.join(", ")) }
+}

@@ -1,0 +1,214 @@
+//! `hearth validator exit`.
+
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::Args;
+use hearth_api::cluster::{ClusterReply, ClusterRequest, ValidatorDetail, ValidatorStage};
+use hearth_api::exit::{ExitDetail, ExitReply, ExitRequest, ExitStage};
+
+use crate::node::which::ClusterArguments;
+use crate::words::{moment, now_ms};
+use crate::node::{Labels, NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::output;
+
+/// Options of `hearth validator exit`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Validators to exit: index on the chain, beginning of the public key, or all.
+    #[arg(value_name = "VALIDATOR")]
+    validators: Vec<String>,
+    /// Do not ask for confirmation.
+    #[arg(long, requires = "validators")]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let cluster = arguments.which.of(&mut node).await?;
+        let facts = node.cluster(ClusterRequest { cluster }).await?;
+        if arguments.validators.is_empty() {
+            if arguments.node.json {
+                print_json(&facts.validators);
+            } else {
+                output::line(table(&facts, &arguments.node.labels()));
+            }
+            return Ok(ExitCode::SUCCESS);
+        }
+        let chosen = choose(&facts.validators, &arguments.validators)?;
+        let request = |nonce| ExitRequest {
+            cluster: Some(facts.cluster),
+            validators: chosen.iter().map(|validator| validator.pubkey).collect(),
+            nonce,
+        };
+        let ExitReply { nonce, .. } = node.exit(request(None)).await?;
+        if !arguments.node.json {
+            output::line(consequences(&facts, &chosen));
+        }
+        let phrase = match chosen.as_slice() {
+            [one] => format!("exit {}", called(one)),
+            several => format!("exit {} validators", several.len()),
+        };
+        if !arguments.yes && !agreed(&format!("Exit permanently? Type {phrase} to continue:"), &phrase) {
+            output::stderr_line("No exit was signed.");
+            return Ok(ExitCode::FAILURE);
+        }
+        let reply = node.exit(request(nonce)).await?;
+        if arguments.node.json {
+            print_json(&reply);
+        } else {
+            output::line(
+                "Signed the exit and sent it to the other operators. `hearth validator exit` shows its state. Keep this node running.",
+            );
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Name of a validator: its index, or the beginning of its key if it has none.
+fn called(validator: &ValidatorDetail) -> String {
+    validator.index.map_or_else(|| validator.pubkey.abbreviated(), |index| index.to_string())
+}
+
+/// Finds the validators to exit. Those without a deposit are excluded. The node would store the request, and end
+/// them as soon as they have been deposited.
+fn choose(all: &[ValidatorDetail], wanted: &[String]) -> anyhow::Result<Vec<ValidatorDetail>> {
+    let is_deposited = |validator: &ValidatorDetail| validator.stage != ValidatorStage::NotDeposited;
+    if wanted == ["all"] {
+        let chosen: Vec<_> = all.iter().filter(|validator| is_deposited(validator)).cloned().collect();
+        if chosen.is_empty() {
+            bail!("the chain has no validator of this cluster, so none can exit");
+        }
+        return Ok(chosen);
+    }
+    let mut chosen: Vec<ValidatorDetail> = Vec::new();
+    for wanted in wanted {
+        let key = wanted.to_lowercase();
+        let fits = |validator: &&ValidatorDetail| {
+            let begins = key.len() > 4 && validator.pubkey.to_string().starts_with(&key);
+            validator.index.is_some_and(|index| index.to_string() == *wanted) || begins
+        };
+        match all.iter().filter(fits).collect::<Vec<_>>().as_slice() {
+            [one] if !is_deposited(one) => bail!("validator {wanted} is not on the chain, so it cannot exit"),
+            [one] if chosen.contains(one) => {}
+            [one] => chosen.push((*one).clone()),
+            [] => bail!("this cluster has no validator {wanted}; `hearth validator exit` lists its validators"),
+            _ => bail!("several validators of this cluster begin with {wanted}: enter more of the key"),
+        }
+    }
+    Ok(chosen)
+}
+
+fn table(facts: &ClusterReply, labels: &Labels) -> String {
+    let mut lines = vec![format!("  {:<12}{:<16}{}", "validator", "key", "state")];
+    for validator in &facts.validators {
+        let state = state(validator, facts.needed);
+        let label = labels.after(&validator.pubkey);
+        lines.push(format!("  {:<12}{:<16}{state}{label}", called(validator), validator.pubkey.abbreviated()));
+    }
+    lines.join("\n")
+}
+
+/// State of a validator. The chain comes first, because the withdrawal address can exit it too.
+fn state(validator: &ValidatorDetail, needed: u8) -> String {
+    match (validator.stage, validator.exit_ms, &validator.exit) {
+        (ValidatorStage::Slashed, ..) => "slashed".into(),
+        (ValidatorStage::Inactive, ..) if validator.paid_out => "exited, and its balance has left it".into(),
+        (ValidatorStage::Inactive, ..) => "exited".into(),
+        (_, Some(exit_ms), _) => format!("exiting: it has duties until {}", moment(exit_ms, now_ms())),
+        (.., Some(ExitDetail { stage: ExitStage::OnChain, .. })) => "exiting: the exit is on the chain".into(),
+        (.., Some(ExitDetail { refusal: Some(reason), .. })) => {
+            format!("the exit is signed, and this node submits it again in each epoch. Last attempt: {reason}")
+        }
+        (.., Some(ExitDetail { stage: ExitStage::Released, .. })) => {
+            "exiting: the exit is signed, but not on the chain yet".into()
+        }
+        (.., Some(ExitDetail { operators, .. })) => {
+            format!("exit signed by {} of {needed} needed operators: {}", operators.len(), numbers(operators))
+        }
+        (ValidatorStage::Unknown, ..) => "unknown".into(),
+        (ValidatorStage::NotDeposited, ..) => "not on the chain".into(),
+        (ValidatorStage::Pending, ..) => "in the activation queue".into(),
+        (ValidatorStage::Active, ..) => "active".into(),
+    }
+}
+
+fn numbers(operators: &[u8]) -> String {
+    operators.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
+fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail]) -> String {
+    let mut lines: Vec<String> = chosen
+        .iter()
+        .map(|validator| {
+            let name = called(validator);
+            let key = validator.pubkey.abbreviated();
+            format!(
+                "Validator {name} ({key}): {}. Its balance goes to {}.",
+                state(validator, facts.needed),
+                validator.withdrawal_address
+            )
+        })
+        .collect();
+    lines.push(format!(
+        "An exit needs {} of the {} operators. A signed exit cannot be taken back, and an exited validator cannot return.",
+        facts.needed,
+        facts.operators.len()
+    ));
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::{ValidatorIndex, ValidatorPubkey};
+
+    use super::*;
+
+    fn validator(key: u8, index: Option<u64>) -> ValidatorDetail {
+        ValidatorDetail {
+            pubkey: ValidatorPubkey::new([key; 48]),
+            index: index.map(ValidatorIndex::new),
+            stage: ValidatorStage::Active,
+            activation_ms: None,
+            exit_ms: None,
+            paid_out: false,
+            fee_recipient: String::new(),
+            withdrawal_address: String::new(),
+            exit: None,
+        }
+    }
+
+    #[test]
+    fn validator_is_selected_by_index_or_key_prefix() {
+        let all = [validator(0xaa, Some(7)), validator(0xab, Some(77)), validator(0xcd, None)];
+        let chosen = |wanted: &[&str]| {
+            let wanted: Vec<String> = wanted.iter().map(|text| (*text).to_owned()).collect();
+            choose(&all, &wanted).ok().map(|chosen| chosen.iter().map(called).collect::<Vec<_>>())
+        };
+        let named = |names: &[&str]| Some(names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>());
+        assert_eq!(chosen(&["7"]), named(&["7"]));
+        assert_eq!(chosen(&["77", "7", "77"]), named(&["77", "7"]));
+        assert_eq!(chosen(&["0xABab"]), named(&["77"]));
+        assert_eq!(chosen(&["all"]).map(|all| all.len()), Some(3));
+        for refused in ["", "8", "0x", "0xa", "0xee00", "7 "] {
+            assert_eq!(chosen(&[refused]), None, "{refused:?}");
+        }
+    }
+
+    #[test]
+    fn validator_without_a_deposit_cannot_exit() {
+        let missing = ValidatorDetail { stage: ValidatorStage::NotDeposited, ..validator(0xcd, None) };
+        let all = [validator(0xaa, Some(7)), missing.clone()];
+        let chosen = |all: &[ValidatorDetail], wanted: &str| choose(all, &[wanted.to_owned()]).ok();
+        assert_eq!(chosen(&all, "all").as_deref(), Some(&all[..1]));
+        assert_eq!(chosen(&all, "0xcdcd"), None);
+        assert_eq!(chosen(&[missing], "all"), None);
+    }
+}

@@ -1,0 +1,176 @@
+//! `hearth validator fee-recipient`.
+
+use std::collections::BTreeSet;
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::cluster::ClusterRequest;
+use hearth_api::commands::StatusRequest;
+use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientRequest};
+use hearth_api::view::{ClusterView, OperatorStatus};
+use hearth_types::typed::{PayeeAddress, Prefixed};
+
+use crate::node::which::ClusterArguments;
+use crate::node::{NodeArguments, asking};
+use crate::prompt::agreed;
+use crate::output::print_json;
+use crate::given::payee;
+use crate::output;
+
+/// Options of `hearth validator fee-recipient`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// New fee recipient, exactly as the wallet shows it. Without it, the command shows the current one.
+    #[arg(value_name = "ADDRESS", value_parser = payee)]
+    address: Option<Prefixed<PayeeAddress>>,
+    /// Withdraw your proposal. This works until enough operators have proposed the same address.
+    #[arg(long, conflicts_with = "address")]
+    withdraw: bool,
+    /// Do not ask for confirmation.
+    #[arg(long, requires = "address")]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let cluster = arguments.which.of(&mut node).await?;
+        let facts = node.cluster(ClusterRequest { cluster }).await?;
+        let current: BTreeSet<&str> =
+            facts.validators.iter().map(|validator| validator.fee_recipient.as_str()).collect();
+        let current: Vec<&str> = current.into_iter().collect();
+        if arguments.withdraw {
+            let request = SetFeeRecipientRequest { cluster, withdraw: true, ..Default::default() };
+            let reply = node.set_fee_recipient(request).await?;
+            if arguments.node.json {
+                print_json(&reply);
+            } else {
+                output::line(format!("Your proposal is withdrawn. Fee recipient: {}", current.join(", ")));
+            }
+            return Ok(ExitCode::SUCCESS);
+        }
+        let Some(address) = &arguments.address else {
+            let view = node.status(StatusRequest {}).await?;
+            let cluster = view.clusters.iter().find(|cluster| cluster.id == facts.cluster);
+            let proposal = cluster.and_then(|cluster| Some((cluster, cluster.fee_wish.as_ref()?)));
+            let current = current.join(", ");
+            if arguments.node.json {
+                print_json(
+                    &serde_json::json!({ "fee_recipient": current, "wished": proposal.map(|(_, proposal)| proposal) }),
+                );
+            } else {
+                output::line(format!("Fee recipient: {current}"));
+                proposal
+                    .into_iter()
+                    .for_each(|(cluster, proposal)| output::line(proposal_text(cluster, proposal)));
+            }
+            return Ok(ExitCode::SUCCESS);
+        };
+        let address = address.on_network(facts.network.as_deref())?;
+        if !arguments.node.json {
+            output::line(format!(
+                "{} once {} of the {} operators propose that. Nodes that use builders then notify them, and request no blocks from \
+                 them until they know it.",
+                change(&current, &address),
+                facts.needed,
+                facts.operators.len()
+            ));
+        }
+        if !arguments.yes && !agreed("Propose it? Type yes to continue:", "yes") {
+            output::stderr_line("Nothing has changed.");
+            return Ok(ExitCode::FAILURE);
+        }
+        let request = SetFeeRecipientRequest {
+            cluster: Some(facts.cluster),
+            fee_recipient: address.to_string(),
+            withdraw: false,
+        };
+        let reply = node.set_fee_recipient(request).await?;
+        if arguments.node.json {
+            print_json(&reply);
+        } else if reply.agreed {
+            output::line(format!("Enough operators agree. The fee recipient is now {address}."));
+            let view = node.status(StatusRequest {}).await.ok();
+            let clusters = view.iter().flat_map(|view| &view.clusters);
+            let operators = clusters.filter(|cluster| cluster.id == facts.cluster).flat_map(|it| &it.seats);
+            for_charon(operators).into_iter().for_each(output::line);
+        } else {
+            output::line(format!(
+                "Noted: {} of the {} needed operators propose it. The others are notified, and agree with the same command.",
+                reply.operators.len(),
+                facts.needed
+            ));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Effect of a new address on the validators of the cluster.
+fn change(current: &[&str], address: &PayeeAddress) -> String {
+    match current {
+        [one] => format!("The fee recipient is {one}. It changes to {address}"),
+        several => format!(
+            "The validators have different fee recipients: {}. All of them change to {address}",
+            several.join(", ")
+        ),
+    }
+}
+
+fn proposal_text(
+    cluster: &ClusterView,
+    FeeRecipientProposal { fee_recipient, operators }: &FeeRecipientProposal,
+) -> String {
+    let numbers: Vec<String> = operators.iter().map(ToString::to_string).collect();
+    format!(
+        "Proposed: {fee_recipient}, by operator {}; {} operators are needed",
+        numbers.join(", "),
+        cluster.threshold
+    )
+}
+
+/// Next step if some operators run Charon, which does not learn of a change by itself.
+fn for_charon<'a>(operators: impl Iterator<Item = &'a OperatorStatus>) -> Option<String> {
+    let charon = operators.filter(|operator| operator.client.as_deref() == Some("charon"));
+    let names: Vec<String> = charon.map(OperatorStatus::called).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "Operators with Charon ({}) do not learn of it by themselves. Send them the file builder_registrations_overrides.json, \
+             which appears in the cluster's folder within an epoch. Or all of you use Obol's API.",
+            names.join(", ")
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_address_applies_to_all_validators() {
+        let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".parse().unwrap();
+        assert!(change(&["0xa"], &address).starts_with("The fee recipient is 0xa. It changes to 0x5aAe"));
+        let several = change(&["0xa", "0xb"], &address);
+        assert!(several.contains("0xa, 0xb. All of them change to 0x5aAe"), "{several}");
+    }
+
+    #[test]
+    fn operators_of_charon_need_the_file() {
+        let operator = |number, client: &str| OperatorStatus {
+            number,
+            client: Some(client.into()),
+            ..OperatorStatus::default()
+        };
+        let hint = |clients: &[&str]| {
+            let operators: Vec<_> =
+                (1..).zip(clients).map(|(number, client)| operator(number, client)).collect();
+            for_charon(operators.iter())
+        };
+        assert_eq!(hint(&["hearth", "hearth"]), None);
+        let text = hint(&["hearth", "charon", "charon"]).unwrap();
+        assert!(text.contains("operator 2, operator 3") && text.contains("overrides.json"), "{text}");
+    }
+}

@@ -1,0 +1,64 @@
+//! `hearth validator withdrawal-address`, and its summary before a plan or a seat.
+
+use std::collections::BTreeSet;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use hearth_api::client::Client;
+use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
+use tokio::time::timeout;
+
+use crate::node::NodeArguments;
+use crate::output::print_json;
+use crate::output;
+
+/// Time for which another command waits for the summaries. The node needs up to 17 s for one.
+const TIMEOUT: Duration = Duration::from_secs(20);
+/// Addresses for which it shows one.
+const MAX_ADDRESSES: usize = 4;
+
+pub(super) async fn show(
+    client: &mut Client,
+    request: StakeAddressRequest,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
+    let reply = client.stake_address(request).await?;
+    if json {
+        print_json(&reply);
+    } else {
+        let details = reply.details.iter().map(|detail| format!("\n  {detail}"));
+        output::line(summary("", &reply) + &details.collect::<String>());
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints who controls these withdrawal addresses. It never fails, and has its own connection that it can abandon.
+///
+/// It prints no complete address, because the owner may have to paste it from a wallet.
+pub(crate) async fn mention(node: &NodeArguments, addresses: &[&str], network: Option<&str>) {
+    let addresses = BTreeSet::from_iter(addresses.iter().copied());
+    let mut shown = 0;
+    let ask = async {
+        let mut client = node.connect().await.ok()?;
+        for address in addresses.iter().take(MAX_ADDRESSES) {
+            let request =
+                StakeAddressRequest { address: (*address).to_owned(), network: network.map(str::to_owned) };
+            if let Ok(reply) = client.stake_address(request).await {
+                let start = output::plain(address.get(..10).unwrap_or_default());
+                output::stderr_line(summary(&format!("Withdrawal address {start}…: "), &reply));
+            }
+            shown += 1;
+        }
+        Some(())
+    };
+    let _finished = timeout(TIMEOUT, Box::pin(ask)).await;
+    if shown < addresses.len() {
+        let network = network.map(|name| format!(" --network {}", output::plain(name))).unwrap_or_default();
+        let command = node.command(&format!("hearth validator withdrawal-address ADDRESS{network}"));
+        output::stderr_line(format!("To see who controls a withdrawal address: {command}"));
+    }
+}
+
+pub(crate) fn summary(subject: &str, reply: &StakeAddressReply) -> String {
+    format!("{}{subject}{}", if reply.warning { "Warning: " } else { "" }, reply.summary)
+}

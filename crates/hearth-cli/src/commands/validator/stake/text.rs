@@ -1,0 +1,66 @@
+//! The stake of a validator and its transactions, as text.
+
+use hearth_api::stake::{FollowedRequest, PrepareStakeReply, StakeKind, StakeReply, StakeView};
+
+use crate::words::moment;
+
+const fn command(kind: StakeKind) -> &'static str {
+    match kind {
+        StakeKind::Deposit => "deposit",
+        StakeKind::Add => "add",
+        StakeKind::Compound => "compound",
+        StakeKind::Withdraw => "withdraw",
+        StakeKind::ForceExit => "force-exit",
+        StakeKind::Move => "move",
+    }
+}
+
+fn dated(text: &str, until_ms: Option<u64>, now_ms: u64) -> String {
+    until_ms
+        .map_or_else(|| text.to_owned(), |until_ms| format!("{text} Expected: {}.", moment(until_ms, now_ms)))
+}
+
+fn request(request: &FollowedRequest, now_ms: u64) -> String {
+    let FollowedRequest { id, title, at_ms, text, until_ms, .. } = request;
+    format!("{id:>3}  {title}, prepared {}\n     {}", moment(*at_ms, now_ms), dated(text, *until_ms, now_ms))
+}
+
+pub(super) fn overview(view: &StakeView, now_ms: u64) -> String {
+    let mut lines = Vec::from_iter(view.unannounced.iter().map(|request| request.reason.clone()));
+    lines.extend(view.announced.iter().cloned());
+    lines.extend(view.requests.iter().map(|it| request(it, now_ms)));
+    if view.requests.is_empty() {
+        lines.push(
+            "The node follows no transaction. To see the stake of a validator: hearth validator show INDEX".into(),
+        );
+    }
+    lines.join("\n")
+}
+
+pub(super) fn stake(stake: &StakeReply, requests: &[FollowedRequest], now_ms: u64) -> String {
+    let name = stake.index.map_or_else(|| stake.pubkey.to_string(), |index| index.to_string());
+    let mut lines = vec![format!("Validator {name}: {}", stake.summary)];
+    lines.extend(stake.withdrawal_address.iter().map(|address| format!("Withdrawal address: {address}")));
+    lines.extend(stake.pending.iter().map(|change| dated(&change.text, change.until_ms, now_ms)));
+    lines.extend(requests.iter().map(|it| request(it, now_ms)));
+    lines.push(String::new());
+    for offer in &stake.actions {
+        let last = match offer.kind {
+            StakeKind::Add | StakeKind::Withdraw => " ETH".to_owned(),
+            StakeKind::Move => stake.targets.first().map(|target| format!(" {target}")).unwrap_or_default(),
+            _ => String::new(),
+        };
+        let command = command(offer.kind);
+        let usage = || format!("hearth validator show {command} {name}{last} --browser");
+        lines.push(format!("  {command:<11} {}", offer.refusal.clone().unwrap_or_else(usage)));
+    }
+    lines.join("\n")
+}
+
+pub(crate) fn explanation(
+    PrepareStakeReply { title, effects, warnings, .. }: &PrepareStakeReply,
+) -> String {
+    let effects = effects.iter().map(|effect| format!("\n  {effect}"));
+    let warnings = warnings.iter().map(|warning| format!("\nWarning: {warning}"));
+    std::iter::once(title.clone()).chain(effects).chain(warnings).collect()
+}

@@ -1,0 +1,139 @@
+//! Readable times, time spans and names.
+
+use hearth_api::alerts::Severity;
+use hearth_api::deposit::DepositQueue;
+use hearth_types::DutyKind;
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, Zoned};
+
+const HOUR_MS: u64 = 3_600_000;
+const DAY_MS: u64 = 24 * HOUR_MS;
+
+/// Time in the time zone of this computer.
+fn zoned(ms: u64) -> Option<Zoned> {
+    let timestamp = Timestamp::from_millisecond(i64::try_from(ms).ok()?).ok()?;
+    Some(timestamp.to_zoned(TimeZone::system()))
+}
+
+/// Time in the time zone of this computer, with the date unless it is today.
+pub(crate) fn moment(at_ms: u64, now_ms: u64) -> String {
+    match (zoned(at_ms), zoned(now_ms)) {
+        (Some(at), Some(now)) if at.date() == now.date() => at.strftime("%H:%M:%S").to_string(),
+        (Some(at), _) => at.strftime("%Y-%m-%d %H:%M:%S").to_string(),
+        (None, _) => "an invalid time".into(),
+    }
+}
+
+/// Current time of this computer.
+pub(crate) fn now_ms() -> u64 {
+    u64::try_from(Timestamp::now().as_millisecond()).unwrap_or_default()
+}
+
+/// Time span in its two largest units.
+pub(crate) fn span(ms: u64) -> String {
+    let seconds = ms / 1_000;
+    match (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60) {
+        (0, 0, 0, seconds) => format!("{seconds} s"),
+        (0, 0, minutes, seconds) => format!("{minutes} min {seconds} s"),
+        (0, hours, minutes, _) => format!("{hours} h {minutes} min"),
+        (days, hours, _, _) => format!("{days} d {hours} h"),
+    }
+}
+
+/// Progress of a deposit, as a sentence without its full stop.
+pub(crate) fn deposit_queue(DepositQueue { place, active_ms }: &DepositQueue, now_ms: u64) -> String {
+    let progress = match place {
+        Some(place) => format!("Deposit seen, place {} in the queue", grouped(*place)),
+        None => "Deposit processed".to_owned(),
+    };
+    let Some(active_ms) = active_ms else { return progress };
+    let day = |format: &str| zoned(*active_ms).map(|day| day.strftime(format).to_string()).unwrap_or_default();
+    let when = match active_ms.saturating_sub(now_ms) {
+        left if left < 2 * HOUR_MS => format!("in about {} min", left.div_ceil(60_000).max(1)),
+        left if left < 48 * HOUR_MS => format!("in about {} h", left.div_ceil(HOUR_MS)),
+        left if left < 300 * DAY_MS => format!("around {}", day("%-d %B")),
+        _ => format!("around {}", day("%-d %B %Y")),
+    };
+    format!("{progress}, active {when}")
+}
+
+/// Number with a comma between thousands.
+fn grouped(number: u32) -> String {
+    let digits = number.to_string();
+    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
+    groups.collect::<Vec<_>>().join(",")
+}
+
+/// Name of a duty in a sentence.
+pub(crate) const fn duty(kind: DutyKind) -> &'static str {
+    match kind {
+        DutyKind::Proposer => "block proposal",
+        DutyKind::Attester => "attestation",
+        DutyKind::Signature => "signature",
+        DutyKind::Exit => "voluntary exit",
+        DutyKind::BuilderRegistration => "builder registration",
+        DutyKind::Randao => "RANDAO reveal",
+        DutyKind::PrepareAggregator => "selection proof",
+        DutyKind::Aggregator => "aggregation",
+        DutyKind::SyncMessage => "sync committee message",
+        DutyKind::Payload => "execution payload",
+        DutyKind::PayloadAttestation => "payload attestation",
+        DutyKind::ProposerPreferences => "proposer preferences",
+        DutyKind::BuilderAuth => "request to builders",
+        DutyKind::PrepareSyncContribution => "sync committee selection proof",
+        DutyKind::SyncContribution => "sync committee contribution",
+        DutyKind::InfoSync => "infosync",
+    }
+}
+
+/// Symbol and name of a severity.
+pub(crate) const fn severity(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Info => "(i) info",
+        Severity::Warning => "/!\\ warning",
+        Severity::Critical => "[X] critical",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn span_has_its_two_largest_units() {
+        for (ms, text) in [
+            (0, "0 s"),
+            (59_999, "59 s"),
+            (192_000, "3 min 12 s"),
+            (3_600_000, "1 h 0 min"),
+            (90_061_000, "1 d 1 h"),
+        ] {
+            assert_eq!(span(ms), text);
+        }
+    }
+
+    #[test]
+    fn deposit_is_followed_until_the_first_duty() {
+        // Noon, so that the day is the same in most time zones.
+        let noon = |day: u64| day * DAY_MS + DAY_MS / 2;
+        for (place, active_ms, expected) in [
+            (Some(1_204), Some(noon(72)), "Deposit seen, place 1,204 in the queue, active around 14 March"),
+            (Some(99), Some(noon(400)), "Deposit seen, place 99 in the queue, active around 5 February 1971"),
+            (Some(1_234_567), None, "Deposit seen, place 1,234,567 in the queue"),
+            (Some(7), Some(noon(1)), "Deposit seen, place 7 in the queue, active in about 24 h"),
+            (None, Some(noon(0) + 2_700_000), "Deposit processed, active in about 45 min"),
+            (None, Some(0), "Deposit processed, active in about 1 min"),
+            (None, None, "Deposit processed"),
+        ] {
+            assert_eq!(deposit_queue(&DepositQueue { place, active_ms }, noon(0)), expected);
+        }
+    }
+
+    #[test]
+    fn time_of_another_day_has_a_date() {
+        let day = DAY_MS;
+        assert_eq!(moment(20 * day + 5_000, 20 * day + 9_000).len(), "00:00:05".len());
+        assert_eq!(moment(20 * day, 24 * day).len(), "1970-01-21 00:00:00".len());
+        assert_eq!(moment(u64::MAX, 0), "an invalid time");
+    }
+}
