@@ -1,4 +1,6 @@
 //! A whole rehearsal, as the app drives it: over the lines of `hearth demo --rehearse --held`, and the owner's socket.
+//!
+//! Some steps use the real commands instead, as a user does in a second terminal.
 
 #![allow(
     clippy::unwrap_used,
@@ -10,8 +12,8 @@
 mod committee;
 mod shared_stake;
 
-use std::path::Path;
-use std::process::Stdio;
+use std::path::{Path, PathBuf};
+use std::process::{Output, Stdio};
 use std::time::{Duration, Instant};
 
 use hearth_api::client::Client;
@@ -24,7 +26,7 @@ use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::{Transaction, WalletResult};
 use hearth_demo::rehearsal::{Outcome, PASSPHRASE, POLL_INTERVAL, back_up};
 use hearth_testkit::LATE;
-use hearth_tests::{BURN_ADDRESS, hearth, sign_exit};
+use hearth_tests::{BURN_ADDRESS, hearth, output_text, sign_exit};
 use hearth_types::{ClusterId, Gwei, Root, ValidatorPubkey};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
@@ -58,7 +60,19 @@ async fn one_person_rehearses_from_the_plan_to_the_exit_and_nothing_stays() {
     };
     node.plan_cluster(plan).await.unwrap();
     let (first, validator) = app.make_keys().await;
-    app.back_up(first).await;
+    let deposit = ["validator", "deposit", "send", "--browser", "--yes"];
+    app.until("the refusal of a deposit without a backup", async |_| {
+        let output = app.command(&deposit).await;
+        assert!(!output.status.success(), "{}", output_text(&output));
+        Ok(output_text(&output).contains("hearth backup create").then_some(()))
+    })
+    .await;
+
+    let [file, words] = ["sam.hearthbackup", "words"].map(|name| format!("{}/{name}", app.state.files));
+    std::fs::write(&words, PASSPHRASE).unwrap();
+    let made = app.succeeds(&["backup", "create", &file, "--passphrase-file", &words]).await;
+    assert!(made.contains("--state-dir"), "its hints name the practice run's own: {made}");
+    assert!(node.keys(KeysRequest { cluster: Some(first) }).await.unwrap().tested_ms.is_some());
     app.until("the backups of the others", async |node| {
         let seats = node.status(StatusRequest {}).await?.clusters.into_iter().flat_map(|it| it.seats);
         let conditions = seats.filter(|seat| !seat.me).filter_map(|seat| seat.condition);
@@ -66,7 +80,7 @@ async fn one_person_rehearses_from_the_plan_to_the_exit_and_nothing_stays() {
     })
     .await;
     // The small deposit, and the rest.
-    app.pay(StakeKind::Deposit, validator, None).await;
+    assert!(app.succeeds(&deposit).await.contains("Simulated: the practice wallet"));
     app.pay(StakeKind::Deposit, validator, None).await;
     app.attests(first, 1).await;
     app.pay(StakeKind::Add, validator, ONE_ETH).await;
@@ -84,9 +98,8 @@ async fn one_person_rehearses_from_the_plan_to_the_exit_and_nothing_stays() {
     app.send(RehearsalCommand::LoseComputer).await.unwrap();
     let mut node = app.node().await;
     assert!(node.status(StatusRequest {}).await.unwrap().clusters.is_empty());
-    node.bring_back(RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true })
-        .await
-        .unwrap();
+    app.succeeds(&["backup", "test", &path, "--passphrase-file", &words]).await;
+    app.succeeds(&["backup", "restore", &path, "--passphrase-file", &words, "--yes"]).await;
     app.attests(second, 1).await;
 
     let fees = SetFeeRecipientRequest { cluster: None, fee_recipient: BURN_ADDRESS.into(), withdraw: false };
@@ -118,6 +131,7 @@ struct App {
     process: Child,
     lines: Lines<BufReader<ChildStdout>>,
     state: RehearsalState,
+    home: PathBuf,
 }
 
 impl App {
@@ -130,7 +144,7 @@ impl App {
         let mut process =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
         let lines = BufReader::new(process.stdout.take().unwrap()).lines();
-        let mut app = Self { process, lines, state: RehearsalState::default() };
+        let mut app = Self { process, lines, state: RehearsalState::default(), home: home.to_owned() };
         assert_eq!(app.read().await, None);
         app
     }
@@ -159,6 +173,24 @@ impl App {
 
     async fn node(&self) -> Client {
         Client::connect(Path::new(&self.state.folder), Role::Window).await.unwrap()
+    }
+
+    /// Runs a command with only the practice node's `--data-dir`. Its environment names the user's real state directory.
+    async fn command(&self, arguments: &[&str]) -> Output {
+        let mut command = Command::new(hearth());
+        command.args(arguments).args(["--data-dir", &self.state.folder]);
+        command.envs(["HOME", "HEARTH_STATE_DIR"].map(|name| (name, &self.home)));
+        command.stdin(Stdio::null()).output().await.unwrap()
+    }
+
+    /// Repeats a command until the node allows it. Returns what it has printed.
+    async fn succeeds(&self, arguments: &[&str]) -> String {
+        self.until(&arguments.join(" "), async |_| {
+            let output = self.command(arguments).await;
+            let text = output_text(&output);
+            if output.status.success() { Ok(Some(text)) } else { Err(UiError::value_refused(text)) }
+        })
+        .await
     }
 
     /// Repeats requests to the owner's node until they have a result.

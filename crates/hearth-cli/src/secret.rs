@@ -11,6 +11,9 @@ use zeroize::Zeroizing;
 /// Largest secret file, far above the size of any secret.
 const MAX_BYTES: u64 = 1 << 20;
 
+/// The shortest passphrase that a new backup accepts.
+pub(crate) const MIN_PASSPHRASE_CHARS: usize = 12;
+
 /// First line of `file`, or hidden input after `question`. `instead` is the option that names a file.
 pub(crate) fn secret(file: Option<&Path>, question: &str, instead: &str) -> anyhow::Result<Secret> {
     let text = text(file, question, instead)?;

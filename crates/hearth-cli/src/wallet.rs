@@ -1,6 +1,9 @@
 //! Hands a transaction to the owner's wallet.
 
+pub(crate) mod practice;
+
 use std::ffi::OsString;
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -11,9 +14,10 @@ use hearth_wallet::{Call, FileForm, PageRequest, WalletPage, write_new};
 use serde_json::json;
 
 use crate::given::path;
-use crate::output;
 use crate::output::plain;
+use crate::prompt::agreed;
 use crate::signals::stop_requested;
+use crate::{invocation, output};
 
 /// Options that choose the way to the wallet. Without one, the values are printed.
 #[derive(Args, Default)]
@@ -21,7 +25,8 @@ use crate::signals::stop_requested;
 pub(crate) struct WalletArguments {
     /// Send the transaction with the wallet of your browser, from a one-time page on this computer.
     ///
-    /// With BROWSER=none or without a screen, the page's address is only printed.
+    /// With BROWSER=none or on a headless computer, this only prints the page's address. A practice run uses its
+    /// practice wallet instead.
     #[arg(long)]
     pub(crate) browser: bool,
     /// Write the transaction to a new file for Safe's Transaction Builder.
@@ -49,14 +54,9 @@ impl WalletArguments {
         json: bool,
     ) -> anyhow::Result<WalletResult> {
         if self.browser {
-            ensure!(
-                !transaction.from_safe,
-                "a Safe must send this transaction. Use --safe FILE instead of --browser"
-            );
-            let result = in_browser(transaction).await?;
-            output::line(if json { format!("{:#}", json!(result)) } else { describe(result) });
-            return Ok(result);
+            return send_now(transaction, json).await;
         }
+
         let call = Call::new(transaction)?;
         let shown = match self.file() {
             Some((file, form)) => {
@@ -73,12 +73,16 @@ impl WalletArguments {
             None if json => format!("{:#}", json!({ "transaction": transaction, "call": call.parameter() })),
             None => values(transaction, &call),
         };
-        output::line(shown);
+        output::verbatim(shown);
         if transaction.fee_unread {
             output::stderr_line(
                 "Hearth could not read the fee, so the value is a guess. If it is too low, the transaction fails and \
                  costs only gas.",
             );
+        }
+
+        if !json && self.file().is_none() && wants_practice_wallet(transaction) {
+            return send_now(transaction, json).await;
         }
         Ok(WalletResult::Unknown)
     }
@@ -87,6 +91,30 @@ impl WalletArguments {
         let safe = self.safe.as_deref().map(|file| (file, FileForm::Safe));
         safe.or_else(|| self.output_file.as_deref().map(|file| (file, FileForm::Plain)))
     }
+}
+
+/// Sends a transaction with the browser's wallet, or with the practice wallet in a practice run.
+async fn send_now(transaction: &Transaction, json: bool) -> anyhow::Result<WalletResult> {
+    ensure!(!transaction.from_safe, "a Safe must send this transaction. Use --safe FILE instead of --browser");
+
+    let result = if practice::is_practice_chain(transaction.chain_id) {
+        practice::send(transaction).await?
+    } else {
+        in_browser(transaction).await?
+    };
+    if json {
+        output::print_json(&json!(result));
+    } else {
+        output::line(describe(result));
+    }
+    Ok(result)
+}
+
+/// Offers the practice wallet for the printed values, because no other wallet can send them.
+fn wants_practice_wallet(transaction: &Transaction) -> bool {
+    let is_practice = practice::is_practice_chain(transaction.chain_id) && practice::node().is_some();
+    let can_ask = std::io::stdin().is_terminal() && !invocation::is_confirmed();
+    is_practice && can_ask && agreed("\nType yes to enter these values in the practice wallet:", "yes")
 }
 
 pub(crate) fn exit_code(result: WalletResult) -> ExitCode {
@@ -102,7 +130,7 @@ pub(crate) async fn in_browser<R: PageRequest>(request: &R) -> anyhow::Result<R:
     let (page, url) = WalletPage::for_any_browser(request).await?;
     let port = page.port();
     let print_address = || {
-        output::stderr_line(format!(
+        output::stderr_verbatim(format!(
             "\nOpen this page in the browser that has your wallet:\n\n  {url}\n\n\
              From another computer, forward its port first:\n\n  \
              ssh -o ExitOnForwardFailure=yes -L 127.0.0.1:{port}:127.0.0.1:{port} THIS_COMPUTER\n\n\
@@ -126,10 +154,8 @@ fn start_browser(file: &Path) {
         Ok(()) => "Your browser opens a page for your wallet. If it does not, open",
         Err(_) => "No browser has started. Open",
     };
-    output::stderr_line(format!(
-        "\n{lead} this file in the browser that has your wallet:\n\n  {}\n",
-        file.display()
-    ));
+    output::stderr_line(format!("\n{lead} this file in the browser that has your wallet:"));
+    output::stderr_verbatim(format!("\n  {}\n", file.display()));
 }
 
 /// Without a screen, the system would start a text browser, which has no wallet. `system` is a value of
@@ -185,6 +211,8 @@ fn values(transaction: &Transaction, call: &Call) -> String {
 mod tests {
     use clap::Parser;
     use hearth_api::wallet::DataPart;
+    use hearth_demo::rehearsal::{PracticeDirs, pay_with_practice_wallet};
+    use hearth_types::Network;
 
     use super::*;
 
@@ -238,6 +266,30 @@ mod tests {
         let browser = WalletArguments { browser: true, ..WalletArguments::default() };
         let error = browser.hand_over(&Transaction { from_safe: true, ..exit() }, false).await.unwrap_err();
         assert!(error.to_string().contains("--safe FILE"));
+    }
+
+    #[tokio::test]
+    async fn practice_wallet_refuses_every_real_network() {
+        let run = tempfile::Builder::new().prefix(hearth_home::DEMO_PREFIX).tempdir().unwrap();
+        for name in ["1/node", "wallet"] {
+            std::fs::create_dir_all(run.path().join(name)).unwrap();
+        }
+        let dirs = PracticeDirs::find(&run.path().join("1/node")).unwrap();
+
+        for Network { chain_id, .. } in Network::public() {
+            assert!(!practice::is_practice_chain(chain_id));
+            let refusal =
+                pay_with_practice_wallet(&dirs, &Transaction { chain_id, ..exit() }).await.unwrap_err();
+            assert!(refusal.remedy.contains("only on the simulated chain"), "{refusal}");
+        }
+    }
+
+    #[tokio::test]
+    async fn practice_transaction_never_opens_a_browser() {
+        let browser = WalletArguments { browser: true, ..WalletArguments::default() };
+        let transaction = Transaction { chain_id: Network::practice().chain_id, ..exit() };
+        let error = browser.hand_over(&transaction, false).await.unwrap_err();
+        assert!(error.to_string().contains("only the wallet of a practice run"), "{error}");
     }
 
     #[test]

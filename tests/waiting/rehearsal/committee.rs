@@ -44,7 +44,8 @@ async fn owner_friend_and_two_professionals_follow_the_checklist_to_an_attestati
     // The ceremony needs the friend's connection again.
     app.send(RehearsalCommand::Stop { operator: OWN_NODE }).await.unwrap();
     app.send(RehearsalCommand::Start { operator: OWN_NODE }).await.unwrap();
-    app.pay_for(Action::AdmitOwner).await;
+    app.due(Action::AdmitOwner).await;
+    app.succeeds(&["cluster", "committee", "send", "--browser", "--yes"]).await;
     assert_eq!(app.state.operators.len(), 3, "no professional runs before the directory is loaded");
     app.perform(SsvTask::LoadDirectory).await;
 

@@ -23,9 +23,9 @@ async fn four_members_get_their_parts_of_stake_and_rewards() {
     app.back_up(cluster).await;
     assert!(!app.stake("the plan", Some).await.allows(SharedKind::Pay));
 
-    app.act(SharedAction::Trial { wallet: None }).await;
+    app.succeeds(&["safe", "trial", "--browser", "--yes"]).await;
     app.act(SharedAction::Create { reserve: None }).await;
-    app.act(SharedAction::Pay).await;
+    app.succeeds(&["safe", "pay", "--browser", "--yes"]).await;
     // The small deposit, and the rest.
     for _ in 0..2 {
         let hash = app.act(SharedAction::Propose { proposal: SharedIntent::Deposit }).await;

@@ -1,14 +1,19 @@
 //! `hearth backup`.
 
 mod operator;
+mod practice;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::bail;
+use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
-use hearth_cluster::{BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup};
+use hearth_cluster::{
+    BackupError, BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup,
+};
+use hearth_demo::rehearsal::PracticeDirs;
+use hearth_files::passphrase::words;
 use hearth_home::folder::{COMMITTEE_KEYS, LOCK, cluster_folders, home_of};
 use hearth_home::{BackupNotes, LeftBehind, NodePart};
 use hearth_settings::Settings;
@@ -17,32 +22,44 @@ use hearth_ssv_node::backup::{is_backup, next_to};
 use hearth_ssv_node::folder::operator_folder;
 use hearth_text::text;
 
-use crate::data_folder::{cluster_folder, data_folder, no_cluster};
+use crate::data_folder::{cluster_folder, data_folder, no_cluster, remember};
 use crate::given::path;
 use crate::installation::{installation, warn_after_sudo};
-use crate::words::now_ms;
 use crate::progress::work;
+use crate::secret::MIN_PASSPHRASE_CHARS;
 use crate::verify_options::VerifyArguments;
-use crate::{output, secret};
+use crate::words::now_ms;
+use crate::{invocation, output, secret};
 
 /// Subcommands of `hearth backup`.
 #[derive(Subcommand)]
 pub(crate) enum Command {
-    /// Write an encrypted backup with the node key, the key shares, the cluster files and the settings.
+    /// Write an encrypted backup of your keys and settings, and test it.
     ///
-    /// The node can keep running. The program age (age-encryption.org) can open the backup of a cluster as well.
+    /// The backup has your node key, key shares, cluster files and settings. Your node can keep running. You can also
+    /// open a cluster's backup with age (age-encryption.org).
     ///
-    /// The key of an operator of SSV Network gets a second file, FILE.ssv-operator.json. Without a cluster, it is in FILE.
+    /// If your node has both a cluster and an SSV operator key, that key goes into a second file,
+    /// FILE.ssv-operator.json.
+    #[command(after_help = "Examples:\n  \
+        hearth backup create maya.hearthbackup\n  \
+        hearth backup create maya.hearthbackup --passphrase-file words.txt")]
     Create(CreateArguments),
-    /// Prove that each key share in a backup can be restored, without restoring it.
-    #[command(visible_alias = "practise")]
+    /// Check that a backup can be restored, without restoring it.
+    ///
+    /// A new backup is already tested. Use this for a copy, or to check that you still know the passphrase.
+    #[command(alias = "practise", after_help = "Example:\n  hearth backup test /media/usb/maya.hearthbackup")]
     Test(TestArguments),
-    /// Restore a backup into a new data folder.
+    /// Restore a backup into a new data directory.
     ///
-    /// Do this only if the old node will never run again. The restored node waits for three epochs, about 20
-    /// minutes, before it signs.
+    /// Only do this if the old node will never run again. The restored node waits three epochs, about 20 minutes,
+    /// before it signs.
     ///
-    /// The key of an operator of SSV Network can also go into the folder of a stopped node. It waits as after an import.
+    /// You can also restore an SSV operator key into the data directory of a stopped node. That node then runs the
+    /// same doppelganger check as after an import.
+    #[command(
+        after_help = "Example:\n  hearth backup restore maya.hearthbackup --data-dir ~/.local/share/hearth"
+    )]
     Restore(RestoreArguments),
 }
 
@@ -52,7 +69,7 @@ pub(crate) struct CreateArguments {
     /// New backup file, such as maya.hearthbackup.
     #[arg(value_parser = path())]
     file: PathBuf,
-    /// Data folder of the node. Default: hearth, or that of the app if there is none here
+    /// Your node's data directory.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// One of several clusters, by the beginning of its lock hash.
@@ -70,7 +87,7 @@ pub(crate) struct TestArguments {
     /// Backup file.
     #[arg(value_parser = path())]
     file: PathBuf,
-    /// Data folder of the node, which notes the test because a deposit needs it. Default: hearth, or that of the app if there is none here
+    /// Your node's data directory. The test is recorded there, because a deposit requires it.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     #[command(flatten)]
@@ -85,10 +102,10 @@ pub(crate) struct RestoreArguments {
     /// Backup file.
     #[arg(value_parser = path())]
     file: PathBuf,
-    /// New data folder, absent or empty.
+    /// The new data directory, which must be empty or not exist yet.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: PathBuf,
-    /// Do not ask whether the old node has stopped permanently.
+    /// Don't ask whether the old node has stopped permanently.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -106,15 +123,29 @@ struct PassphraseArguments {
 }
 
 impl PassphraseArguments {
-    /// Returns the passphrase. Asks twice for a new one.
-    fn get(&self, new: bool) -> anyhow::Result<Secret> {
-        let file = self.passphrase_file.as_deref();
-        let ask = |question: &str| secret::passphrase(file, question, "--passphrase-file");
-        let passphrase = ask("Passphrase of the backup")?;
-        if new && file.is_none() && ask("Repeat the passphrase")? != passphrase {
-            bail!("the two passphrases differ; nothing was written");
+    fn existing(&self) -> anyhow::Result<Secret> {
+        self.read("Passphrase of the backup")
+    }
+
+    /// Asks twice, unless the passphrase comes from a file.
+    fn choose(&self) -> anyhow::Result<Secret> {
+        let passphrase =
+            self.read(&format!("Choose a passphrase (at least {MIN_PASSPHRASE_CHARS} characters)"))?;
+        if self.passphrase_file.is_some() {
+            return Ok(passphrase);
+        }
+
+        if words(passphrase.reveal())?.chars().count() < MIN_PASSPHRASE_CHARS {
+            return Err(BackupError::WeakPassphrase.into());
+        }
+        if self.read("Repeat the passphrase")? != passphrase {
+            bail!("The two passphrases differ, so nothing was written. Run the command again.");
         }
         Ok(passphrase)
+    }
+
+    fn read(&self, question: &str) -> anyhow::Result<Secret> {
+        secret::passphrase(self.passphrase_file.as_deref(), question, "--passphrase-file")
     }
 }
 
@@ -146,7 +177,7 @@ fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
     }
     warn_after_sudo(data_dir);
     let verify = verify.for_own(data_dir)?;
-    let passphrase = passphrase.get(true)?;
+    let passphrase = passphrase.choose()?;
 
     let left_behind = if has_cluster {
         back_up_cluster(data_dir, file, &passphrase, &verify)?
@@ -157,18 +188,24 @@ fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
     if has_two_files {
         operator::create(home, &next_to(file), &passphrase)?;
     }
+    output::line("\nTested the backup: it opens with your passphrase, and can be restored.");
     print_left_behind(&left_behind.without(&NodePart::OperatorKey));
-    let files = if has_two_files { "both backup files together. Keep them" } else { "the file" };
 
-    // The test is noted in the folder of the node.
-    let given = arguments.data_dir.as_deref();
-    let folder = given.map(|folder| format!(" --data-dir {}", output::argument(folder))).unwrap_or_default();
+    let files = if has_two_files { "both backup files together. Keep them" } else { "the file" };
     output::line(format!(
-        "\nKeep {files} and the passphrase in different places, away from this computer. Test the backup:\n\n  \
-         hearth backup test {}{folder}\n\nNever run the same key share on two computers.",
+        "\nKeep {files} and the passphrase in different places, away from this computer. Never run the same key share \
+         on two computers. You can test the backup again at any time:\n\n  hearth backup test {}",
         output::argument(file)
     ));
     Ok(ExitCode::SUCCESS)
+}
+
+/// The error for a new backup that can't be read back.
+fn failed_test(file: &Path) -> String {
+    format!(
+        "{} was written, but its test didn't pass. Create another backup on a different disk",
+        file.display()
+    )
 }
 
 fn folder_by_hash(home: &Path, beginning: &str) -> anyhow::Result<PathBuf> {
@@ -198,14 +235,26 @@ fn back_up_cluster(
             .map_err(anyhow::Error::from)
     })??;
     BackupNotes { made_ms: Some(now_ms), ..BackupNotes::of(data_dir) }.keep(data_dir);
+
+    work("Testing the backup", |progress| test_backup(file, passphrase, verify, progress))?
+        .with_context(|| failed_test(file))?;
+    note_test(data_dir);
+
     output::line(format!("Wrote {}.\n{}", file.display(), describe(&made)));
     output::line(made.sheet.map_or_else(
-        || "The emergency sheet was not written. To print it: hearth validator emergency-sheet VALIDATOR".into(),
+        || {
+            "The emergency sheet was not written. To print it: hearth validator emergency-sheet VALIDATOR"
+                .into()
+        },
         |sheet| {
             format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
         },
     ));
     Ok(made.left_behind)
+}
+
+fn note_test(cluster_dir: &Path) {
+    BackupNotes { tested_ms: Some(now_ms()), ..BackupNotes::of(cluster_dir) }.keep(cluster_dir);
 }
 
 fn print_left_behind(left_behind: &LeftBehind) {
@@ -215,8 +264,10 @@ fn print_left_behind(left_behind: &LeftBehind) {
 fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
     let TestArguments { file, data_dir, passphrase, verify } = arguments;
     let data_dir = data_folder(data_dir.as_deref());
-    let verify = verify.for_foreign(Path::new(""));
-    let passphrase = passphrase.get(false)?;
+    // Only the practice network accepts a practice backup, and it accepts no real one.
+    let practice_dir = PracticeDirs::find(&data_dir).map(|dirs| dirs.data_dir);
+    let verify = verify.for_foreign(&practice_dir.unwrap_or_default());
+    let passphrase = passphrase.existing()?;
     if is_backup(file) {
         print_left_behind(&operator::test(home_of(&data_dir), file, &passphrase)?);
         return Ok(ExitCode::SUCCESS);
@@ -226,7 +277,7 @@ fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
     })??;
     // A backup proves nothing about other clusters.
     if let Some(cluster) = &facts.folder_in(&data_dir) {
-        BackupNotes { tested_ms: Some(now_ms()), ..BackupNotes::of(cluster) }.keep(cluster);
+        note_test(cluster);
     }
     output::line(format!("This backup can be restored. No key was written.\n{}", describe(&facts)));
     if facts.read_as_before {
@@ -248,16 +299,21 @@ fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
 
 fn run_restore(arguments: &RestoreArguments) -> anyhow::Result<ExitCode> {
     let RestoreArguments { file, data_dir, yes, passphrase, verify } = arguments;
+    invocation::use_data_dir(home_of(data_dir));
     if !yes {
         crate::commands::charon::transfer::confirm(
-            "Restore only if the old node will never run again. Two nodes with the same key share can get the validators slashed,\n\
+            "Restore only if the old node will never run again. Two nodes with the same key share can get the validators slashed, \
              and slashing protection does not prevent that.",
         )?;
     }
+    if let Some(dirs) = PracticeDirs::find(data_dir) {
+        return practice::restore(&dirs, file, passphrase.existing()?);
+    }
+
     warn_after_sudo(data_dir);
     let verify = verify.for_foreign(Path::new(""));
     let installation = installation();
-    let passphrase = passphrase.get(false)?;
+    let passphrase = passphrase.existing()?;
     if is_backup(file) {
         return operator::restore(home_of(data_dir), file, &passphrase);
     }
@@ -265,9 +321,10 @@ fn run_restore(arguments: &RestoreArguments) -> anyhow::Result<ExitCode> {
         restore(file, data_dir, &passphrase, &verify, &installation, progress).map_err(anyhow::Error::from)
     })??;
     let home = home_of(data_dir);
+    remember(home);
     output::line(format!(
         "Restored the backup to {}.\n{}\n\nThe node waits for three epochs after its first start, about 20 minutes, before it signs. The backup \
-         does not\nhave the last messages that the old node signed. Start the node in the app, or with: hearth run --data-dir {}",
+         does not have the last messages that the old node signed. Start the node in the app, or with: hearth run --data-dir {}",
         data_dir.display(),
         describe(&facts),
         output::argument(home)
@@ -312,4 +369,15 @@ fn describe(facts: &BackupFacts) -> String {
         "  {operator} of {operators} in the cluster{named}, {} with a key share each{made}\n  lock hash {lock_hash}",
         output::counted(*validators, "validator")
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prompt_states_the_minimum_that_a_backup_enforces() {
+        let refusal = BackupError::WeakPassphrase.to_string();
+        assert!(refusal.contains(&format!(" {MIN_PASSPHRASE_CHARS} characters")), "{refusal}");
+    }
 }

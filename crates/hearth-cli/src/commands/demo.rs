@@ -2,7 +2,7 @@
 
 mod live;
 mod plain;
-mod rehearse;
+mod practice;
 mod stdin_control;
 
 use std::io::IsTerminal;
@@ -25,12 +25,15 @@ const UNATTENDED_SLOTS: u64 = 12;
 /// Options of `hearth demo`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Rehearse from the invitation to the exit, with practice operators and a practice wallet.
-    #[arg(long, conflicts_with_all = [
+    /// Practice the real commands, from the invitation to the exit.
+    ///
+    /// The practice run plays the other operators, the chain and your wallet, and shows each command to paste into a
+    /// second terminal. It never touches your real node, and it deletes its files when it ends.
+    #[arg(long, alias = "rehearse", conflicts_with_all = [
         "slots", "json", "operators", "clients", "validators", "dkg", "ssv", "slot_ms", "slots_per_epoch", "kill",
         "chaos", "tell", "flood", "ask", "stolen", "all_duties", "program", "keep", "fork",
     ])]
-    rehearse: bool,
+    practice: bool,
     /// Run this many slots without the live view, and print a line for each. Default without a terminal: 12
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     slots: Option<u64>,
@@ -92,7 +95,7 @@ pub(crate) struct Arguments {
     all_duties: bool,
     /// Let another program control the demo: print the operators' folder, and run until standard input ends.
     ///
-    /// A line with an operator's number stops or starts that operator. A rehearsal reads and prints lines of JSON.
+    /// A line with an operator's number stops or starts that operator. A practice run reads and prints lines of JSON.
     #[arg(long, conflicts_with_all = ["slots", "json"])]
     held: bool,
     /// Run another program for an operator, such as an older version: 3=/path/to/hearth. Can be repeated.
@@ -142,8 +145,8 @@ fn client_names(text: &str) -> Result<BeaconClients, String> {
 }
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
-    if arguments.rehearse {
-        return rehearse::run(arguments.held);
+    if arguments.practice {
+        return practice::run(arguments.held);
     }
     let began = now();
     let held = arguments.held;
@@ -188,7 +191,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         stolen_from: arguments.stolen.map(Slot::new),
     };
     if held {
-        output::line(options.folder.display().to_string());
+        output::verbatim(options.folder.display().to_string());
     }
     let quiet = arguments.json;
     let progress = |what: &str| {
@@ -220,7 +223,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     if arguments.json {
-        output::line(serde_json::to_string_pretty(&verdict)?);
+        output::verbatim(serde_json::to_string_pretty(&verdict)?);
     } else {
         conclude(&verdict);
     }
@@ -263,6 +266,14 @@ mod tests {
     use clap::{Command, FromArgMatches};
 
     use super::*;
+
+    #[test]
+    fn practice_run_keeps_its_old_flag() {
+        for flag in ["--practice", "--rehearse"] {
+            let matches = Arguments::augment_args(Command::new("demo")).get_matches_from(["demo", flag]);
+            assert!(Arguments::from_arg_matches(&matches).unwrap().practice, "{flag}");
+        }
+    }
 
     #[test]
     fn fork_defaults_to_gloas_unless_an_operator_runs_another_binary() {

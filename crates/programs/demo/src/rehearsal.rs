@@ -3,8 +3,10 @@
 mod checklist;
 mod computer;
 mod friend;
+mod layout;
 mod member;
 mod professionals;
+mod wallet_socket;
 mod wallets;
 
 use std::collections::BTreeSet;
@@ -24,20 +26,21 @@ use hearth_api::forming::{Forming, FormingSeat, FormingStage, PlannedStake};
 use hearth_api::rehearsal::{
     MAX_PRACTICE_OPERATORS, OWN_NODE, PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState,
 };
-use hearth_api::shared_stake::SharedAction;
 use hearth_sim::http::practice::{SLOT_MS, SLOTS_PER_EPOCH, WALLET};
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{BeaconClients, ExecutionAddress, ForkName, Network, Root, UnixMillis, client_name};
-use member::Member;
+pub use layout::PracticeDirs;
 use professionals::{Directory, ID_OFFSET};
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
+pub use wallet_socket::pay as pay_with_practice_wallet;
+pub use wallets::sign as sign_with_practice_wallet;
 
 use crate::chain_spec;
 use crate::committee::WITH_RULES;
-use crate::operator::NAMES;
+use crate::operator::{NAMES, state_folder};
 
 /// Time between two looks at a node.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -62,6 +65,7 @@ pub struct Rehearsal {
     reserve: Vec<Operator>,
     /// Numbers in SSV Network of the operators that the owner's node has last shown on its seats.
     seated: BTreeSet<u64>,
+    _wallet_socket: AbortOnDropHandle<()>,
 }
 
 /// Reply of a practice wallet to a command.
@@ -112,6 +116,7 @@ impl Rehearsal {
         let chain = SharedChain::practice(spec.map_err(failed)?).with_contract(WITH_RULES);
         let world = World { program, folder, chain };
         std::fs::create_dir(world.files()).map_err(failed)?;
+        let wallet_socket = wallet_socket::start(&world.folder, world.chain.clone()).map_err(failed)?;
 
         let (reserve, directory) = world.professionals().await?;
         let settings = OwnSettings {
@@ -122,8 +127,15 @@ impl Rehearsal {
         let mut own = world.computer(OWN_NODE, settings).await?;
         own.start().map_err(failed)?;
 
-        let mut rehearsal =
-            Self { world, own, operators: Vec::new(), directory, reserve, seated: BTreeSet::new() };
+        let mut rehearsal = Self {
+            world,
+            own,
+            operators: Vec::new(),
+            directory,
+            reserve,
+            seated: BTreeSet::new(),
+            _wallet_socket: wallet_socket,
+        };
         for _ in 0..FIRST_OPERATORS {
             rehearsal.add_operator().await?;
         }
@@ -193,10 +205,14 @@ impl Rehearsal {
         Ok(outcome)
     }
 
-    /// Takes an action of the owner's shared stake with the practice wallet.
-    pub async fn perform(&mut self, action: SharedAction) -> Result<(), UiError> {
-        let node = &mut self.own_node().await?;
-        Member { node, chain: &self.world.chain, cluster: None }.perform(action).await
+    /// The state directory of the owner's node.
+    pub fn own_state_dir(&self) -> PathBuf {
+        state_folder(self.own.disk())
+    }
+
+    /// Whether the owner has started their node in another terminal, where the practice run can't stop it.
+    pub async fn is_own_node_external(&mut self) -> bool {
+        !self.own.is_running() && self.own_node().await.is_ok()
     }
 
     /// Ends all nodes, and deletes their files.

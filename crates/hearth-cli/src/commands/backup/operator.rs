@@ -12,7 +12,8 @@ use hearth_ssv_node::backup::{OperatorBackup, back_up};
 use hearth_ssv_node::folder::operator_folder;
 use hearth_text::text;
 
-use super::{add_settings, print_left_behind};
+use super::{add_settings, failed_test, print_left_behind};
+use crate::data_folder::remember;
 use crate::installation::installation;
 use crate::output;
 use crate::progress::spinner;
@@ -21,7 +22,13 @@ pub(super) fn create(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::R
     let spinner = spinner("Encrypting the operator key");
     let left_behind =
         back_up(home, &installation(), file, passphrase).context("the SSV operator key was not backed up")?;
+
+    spinner.set_message("Testing the backup");
+    OperatorBackup::open(file, passphrase)
+        .and_then(|backup| backup.note_test(home))
+        .with_context(|| failed_test(file))?;
     drop(spinner);
+
     output::line(format!("Wrote {}. It has your SSV operator key, and the settings.", file.display()));
     Ok(left_behind)
 }
@@ -51,8 +58,9 @@ pub(super) fn restore(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::
     };
     let left_behind = backup.left_behind.clone();
     let settings = backup.restore(home, &installation())?;
+    remember(home);
     output::line(format!(
-        "Restored the SSV operator key to {folder}.\n\nOnce the node has peers, it listens for about 13 minutes before it signs.\n\
+        "Restored the SSV operator key to {folder}.\n\nOnce the node has peers, it listens for about 13 minutes before it signs. \
          Start the node in the app, or with: hearth run --data-dir {folder}"
     ));
 

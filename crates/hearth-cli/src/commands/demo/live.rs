@@ -8,10 +8,10 @@ use futures::StreamExt;
 use hearth_demo::{Demo, DemoVerdict, OperatorView, SlotView, State, View};
 use hearth_types::Slot;
 use ratatui::Frame;
-use ratatui::layout::{Constraint, Layout};
+use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Modifier, Style, Stylize};
-use ratatui::text::{Line, Span};
-use ratatui::widgets::{Block, Cell, Paragraph, Row, Table, Wrap};
+use ratatui::text::{Line, Span, Text};
+use ratatui::widgets::{Block, Cell, Paragraph, Row, Table};
 
 use super::plain::blocks;
 
@@ -19,6 +19,10 @@ use super::plain::blocks;
 const REDRAW: Duration = Duration::from_millis(100);
 const EMBER: Color = Color::Rgb(255, 155, 94);
 const MUTED: Color = Color::DarkGray;
+/// Width of the last column that fits "✓ in the next block".
+const MIN_RESULT_WIDTH: u16 = 20;
+const KEY_HELP: [&str; 2] =
+    ["q ends the demo.", "Press an operator's number to cut its power, or to start it again."];
 
 /// Shows the demo until `q`, then returns the verdict.
 pub(crate) async fn watch(mut demo: Demo) -> anyhow::Result<DemoVerdict> {
@@ -71,22 +75,41 @@ fn ends(key: KeyEvent) -> bool {
 }
 
 fn draw(frame: &mut Frame, view: &View) {
+    let footer = footer(frame.area().width);
     let operators = u16::try_from(view.operators.len()).unwrap_or(u16::MAX);
-    let areas = Layout::vertical([
-        Constraint::Length(3),
-        Constraint::Length(operators + 3),
-        Constraint::Min(5),
-        Constraint::Length(3),
-    ])
-    .split(frame.area());
-    let [top, ring, slots, foot] = areas[..] else { return };
+    let [body, foot] =
+        Layout::vertical([Constraint::Fill(1), Constraint::Length(height(&footer))]).areas(frame.area());
+    let [top, ring, slots] =
+        Layout::vertical([Constraint::Length(3), Constraint::Length(operators + 3), Constraint::Min(5)])
+            .areas(body);
+
     frame.render_widget(headline(view), top);
     frame.render_widget(operator_table(view), ring);
-    frame.render_widget(slot_table(view, usize::from(slots.height.saturating_sub(3))), slots);
-    let keys =
-        "Press an operator's number to stop it (like a power cut) or to start it again. q ends the demo.";
-    frame
-        .render_widget(Paragraph::new(keys).wrap(Wrap { trim: true }).fg(MUTED).block(Block::bordered()), foot);
+    frame.render_widget(slot_table(view, slots), slots);
+    frame.render_widget(Paragraph::new(footer).fg(MUTED), foot);
+}
+
+/// The keys, wrapped to `width`. They get their rows before the tables do, so they're never cut off.
+fn footer(width: u16) -> Text<'static> {
+    KEY_HELP.iter().flat_map(|sentence| wrap(sentence, width)).collect()
+}
+
+fn wrap(text: &str, width: u16) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + word.chars().count() < usize::from(width) => {
+                line.push(' ');
+                line.push_str(word);
+            }
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    lines
+}
+
+fn height(text: &Text) -> u16 {
+    u16::try_from(text.height()).unwrap_or(u16::MAX)
 }
 
 fn headline(view: &View) -> Paragraph<'static> {
@@ -127,28 +150,33 @@ fn operator_table(view: &View) -> Table<'static> {
         .block(Block::bordered().title(" Operators "))
 }
 
-fn slot_table(view: &View, rows: usize) -> Table<'static> {
-    let newest = view.slots.iter().rev().take(rows).map(|(slot, seen)| slot_row(*slot, seen));
-    let widths = [
-        Constraint::Length(6),
-        Constraint::Length(8),
-        Constraint::Length(7),
-        Constraint::Length(10),
-        Constraint::Length(10),
-        Constraint::Length(12),
-        Constraint::Min(18),
-    ];
+fn slot_table(view: &View, area: Rect) -> Table<'static> {
+    const FIXED_COLUMNS: [u16; 6] = [5, 6, 5, 8, 9, 9];
+    // Each column is followed by a space, and the borders take two.
+    let fixed_width = FIXED_COLUMNS.iter().map(|width| width + 1).sum::<u16>() + 2;
+    // The signers' numbers get the room they need, as far as the result keeps its own.
+    let signers_width =
+        u16::try_from(join_numbers(view.operators.iter().map(|it| it.number)).len()).unwrap_or(0);
+    let [slot, leader, round, decided, submitted, signers] = FIXED_COLUMNS;
+    let spare = area.width.saturating_sub(fixed_width + MIN_RESULT_WIDTH);
+    let extra = signers_width.saturating_sub(signers).min(spare);
+    let result = area.width.saturating_sub(fixed_width + extra);
+
+    let rows = usize::from(area.height.saturating_sub(3));
+    let newest =
+        view.slots.iter().rev().take(rows).map(|(slot, seen)| slot_row(*slot, seen, signers + extra, result));
+    let widths = [slot, leader, round, decided, submitted, signers + extra, result].map(Constraint::Length);
     Table::new(newest, widths)
         .header(heading(["slot", "leader", "round", "decided", "submitted", "signed by", "included"]))
         .block(Block::bordered().title(" Duties, newest first "))
 }
 
-fn slot_row(slot: Slot, seen: &SlotView) -> Row<'static> {
+/// The signers and the result wrap at their widths, so the reason for a miss is complete.
+fn slot_row(slot: Slot, seen: &SlotView, signers_width: u16, result_width: u16) -> Row<'static> {
     let dash = || "–".to_owned();
     let millis = |times: &std::collections::BTreeMap<u8, u64>| {
         times.values().min().map_or_else(dash, |ms| format!("{ms} ms"))
     };
-    let signers: Vec<String> = seen.signers.iter().map(u8::to_string).collect();
     let waiting = seen.failures.is_empty() && seen.included < seen.duties;
     let (included, style) = match seen.distance {
         _ if seen.duties == 0 => ("no duty".into(), Style::new().fg(MUTED)),
@@ -162,17 +190,56 @@ fn slot_row(slot: Slot, seen: &SlotView) -> Row<'static> {
             (format!("✗ missed: {why}"), Style::new().fg(Color::Red))
         }
     };
+
+    let signers = if seen.signers.is_empty() { dash() } else { join_numbers(seen.signers.iter().copied()) };
+    let signers = Text::from_iter(wrap(&signers, signers_width));
+    let included = Text::from_iter(wrap(&included, result_width));
+    let row_height = height(&signers).max(height(&included));
     Row::new([
         Cell::from(slot.to_string()),
         Cell::from(seen.leader.map_or_else(dash, |leader| leader.to_string())),
         Cell::from(seen.round.map_or_else(dash, |round| round.to_string())),
         Cell::from(millis(&seen.decided_ms)),
         Cell::from(millis(&seen.submitted_ms)),
-        Cell::from(if signers.is_empty() { dash() } else { signers.join(" ") }),
+        Cell::from(signers),
         Cell::from(included).style(style),
     ])
+    .height(row_height)
+}
+
+fn join_numbers(numbers: impl Iterator<Item = u8>) -> String {
+    numbers.map(|number| number.to_string()).collect::<Vec<_>>().join(" ")
 }
 
 fn heading<const N: usize>(names: [&'static str; N]) -> Row<'static> {
     Row::new(names).style(Style::new().fg(MUTED).add_modifier(Modifier::ITALIC))
+}
+
+#[cfg(test)]
+mod tests {
+    use ratatui::buffer::Buffer;
+    use ratatui::widgets::Widget as _;
+
+    use super::*;
+
+    #[test]
+    fn keys_are_complete_at_any_usual_width() {
+        for width in [40, 60, 80, 120] {
+            let footer = footer(width);
+            assert!(footer.width() <= usize::from(width), "{footer}");
+            assert_eq!(footer.to_string().replace('\n', " "), KEY_HELP.join(" "));
+        }
+    }
+
+    #[test]
+    fn reason_for_a_missed_duty_wraps() {
+        let failures = [(1, "too few operators took part in the consensus".to_owned())].into();
+        let seen = SlotView { duties: 1, failures, ..SlotView::default() };
+        let row = slot_row(Slot::new(1), &seen, 9, MIN_RESULT_WIDTH);
+
+        let mut screen = Buffer::empty(Rect::new(0, 0, 80, 5));
+        Table::new([row], [5, 6, 5, 8, 9, 9, MIN_RESULT_WIDTH]).render(screen.area, &mut screen);
+        let shown: String = screen.content().iter().map(|cell| cell.symbol()).collect();
+        assert!(shown.contains("✗ missed: too few") && shown.contains("consensus"), "{shown}");
+    }
 }

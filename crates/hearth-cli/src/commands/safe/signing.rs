@@ -3,14 +3,14 @@
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use hearth_api::client::Client;
 use hearth_api::shared_stake::{
     PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedAssignment, SharedChange, SharedIntent,
     SharedStakeView,
 };
 use hearth_api::wallet::{SafeMessage, WalletResult};
-use hearth_types::{MemberIndex, Network};
+use hearth_types::MemberIndex;
 use hearth_wallet::{Message, write_new};
 use serde::Serialize;
 
@@ -20,9 +20,9 @@ use super::input::{Assignment, position, proposal};
 use super::own_wallet::choose_own_wallet;
 use super::{Target, text};
 use crate::commands::validator::deposit::overrides::add_override_hint;
-use crate::prompt::{agreed, answer};
 use crate::output;
-use crate::wallet::{WalletArguments, exit_code, in_browser};
+use crate::prompt::{agreed, answer};
+use crate::wallet::{WalletArguments, exit_code, in_browser, practice};
 
 pub(super) async fn run(
     command: &WalletCommand,
@@ -41,10 +41,6 @@ pub(super) async fn run(
 
     let explained = client.prepare_shared(request.clone()).await.map_err(add_override_hint)?;
     output::stderr_line(text::explanation(&explained, is_payment.then_some(&shared.risk)));
-    ensure!(
-        shared.chain_id != Network::practice().chain_id,
-        "a rehearsal uses only its practice wallet. For the next step, type next in the terminal of the rehearsal"
-    );
     let confirmations = confirmations(command, shared, explained.asks.as_ref(), ask)?;
     if !signing.yes && !agreed("Type yes to continue with your wallet:", "yes") {
         bail!("nothing was prepared");
@@ -99,8 +95,13 @@ async fn sign(
 ) -> anyhow::Result<()> {
     let hash = prepared.hash;
     let submit = |signature: &str| target.command(&format!("signed {hash} --signature {signature}"));
+    let is_practice = practice::is_practice_chain(message.chain_id);
     if wallet.browser {
-        let signature = in_browser(message).await?.context("your wallet has returned no signature")?;
+        let signature = if is_practice {
+            practice::sign(message)?
+        } else {
+            in_browser(message).await?.context("your wallet has returned no signature")?
+        };
         let again =
             format!("Your wallet has signed. To give the node that signature again: {}", submit(&signature));
         return target
@@ -115,7 +116,17 @@ async fn sign(
         write_new(file, &shown).with_context(|| format!("cannot write {}", file.display()))?;
         shown = format!("Wrote {}.", file.display());
     }
-    target.print(&Unsigned { prepared, typed_data }, &shown);
+    if target.node.json {
+        output::print_json(&Unsigned { prepared, typed_data });
+    } else {
+        output::verbatim(shown);
+    }
+
+    if is_practice {
+        let signature = practice::sign(message)?;
+        output::stderr_line(format!("To give your node that signature:\n  {}", submit(&signature)));
+        return Ok(());
+    }
     output::stderr_line(format!(
         "\nNothing is signed so far. Sign this typed data (EIP-712) with {}, and run:\n  {}\n\
          For a wallet in your browser, use --browser instead.",

@@ -18,6 +18,7 @@ use hearth_types::Network;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 
+use super::layout::DATA_DIR;
 use crate::committee::{peer_address, ssv_tables};
 use crate::operator::{isolate, state_folder};
 
@@ -66,7 +67,7 @@ impl Computer {
     }
 
     pub(super) fn data_folder(&self) -> PathBuf {
-        self.disk.join("node")
+        self.disk.join(DATA_DIR)
     }
 
     /// Creates the folder of the node, and writes its settings.

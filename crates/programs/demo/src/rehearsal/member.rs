@@ -40,7 +40,7 @@ impl Member<'_> {
     }
 
     /// Prepares an action, gives it to the wallet, and reports the result to the node.
-    pub(super) async fn perform(&mut self, action: SharedAction) -> Result<(), UiError> {
+    async fn perform(&mut self, action: SharedAction) -> Result<(), UiError> {
         let mut request = PrepareSharedRequest::new(self.cluster, action);
         // The owner's node has applied the checklist, and the friends go along with an override.
         if matches!(request.action, SharedAction::Sign { .. }) {

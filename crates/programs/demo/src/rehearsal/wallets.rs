@@ -34,7 +34,7 @@ pub(super) fn pay(chain: &SharedChain, transaction: &Transaction) -> Result<Root
 }
 
 /// Signs a message. Like a real wallet, it computes the hash from the fields.
-pub(super) fn sign(message: &SafeMessage) -> Result<String, UiError> {
+pub fn sign(message: &SafeMessage) -> Result<String, UiError> {
     check_chain(message.chain_id)?;
     let transaction = SafeTransaction {
         safe: message.safe.parse().map_err(malformed)?,
@@ -64,7 +64,7 @@ pub(super) fn other_wallet() -> UiError {
     UiError::value_refused(text!("rehearsal.otherWallet"))
 }
 
-fn check_chain(chain_id: u64) -> Result<(), UiError> {
+pub(super) fn check_chain(chain_id: u64) -> Result<(), UiError> {
     if chain_id != Network::practice().chain_id {
         return Err(UiError::value_refused(text!("rehearsal.otherChain")));
     }

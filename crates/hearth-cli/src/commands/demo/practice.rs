@@ -1,11 +1,14 @@
-//! `hearth demo --rehearse`. The end of standard input ends it, so it never outlives the app or the terminal.
+//! `hearth demo --practice`. The end of standard input ends it, so it never outlives the app or the terminal.
 
+mod guide;
+mod step;
 mod terminal;
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
+use guide::Guide;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::rehearsal::{RehearsalMessage, RehearsalRequest};
 use hearth_demo::rehearsal::{Outcome, POLL_INTERVAL, Rehearsal};
@@ -15,7 +18,7 @@ use super::stdin_control::lines;
 use crate::output;
 use crate::signals::{stop_requested, survive_hangups};
 
-/// `is_held`: whether another program controls the rehearsal.
+/// `is_held`: whether another program controls the practice run.
 pub(super) fn run(is_held: bool) -> anyhow::Result<ExitCode> {
     let program = std::env::current_exe().context("cannot find the hearth program itself")?;
     let folder = tempfile::Builder::new().prefix(hearth_home::DEMO_PREFIX).tempdir()?;
@@ -29,24 +32,31 @@ pub(super) fn run(is_held: bool) -> anyhow::Result<ExitCode> {
             () = &mut stop => return Ok(()),
         };
         tokio::select! {
-            () = serve(&mut rehearsal, (!is_held).then(Terminal::default)) => {}
+            () = serve(&mut rehearsal, is_held) => {}
             () = stop => {}
         }
-        rehearsal.end().await.context("cannot delete the files of the rehearsal")
+        rehearsal.end().await.context("cannot delete the files of the practice run")
     })?;
     runtime.shutdown_timeout(Duration::from_secs(1));
     Ok(ExitCode::SUCCESS)
 }
 
 /// Executes each line of the input, and prints each change of the state.
-async fn serve(rehearsal: &mut Rehearsal, mut terminal: Option<Terminal>) {
+async fn serve(rehearsal: &mut Rehearsal, is_held: bool) {
+    let mut terminal = if is_held {
+        None
+    } else {
+        let state = rehearsal.state().await;
+        Some(Terminal::open(Guide::new(&state, &rehearsal.own_state_dir())))
+    };
+
     let mut lines = lines();
     let mut shown = None;
     let mut reply = None;
     loop {
         let state = rehearsal.state().await;
-        if terminal.is_some() {
-            terminal::show(shown.as_ref(), &state);
+        if let Some(terminal) = &mut terminal {
+            terminal.update(rehearsal, shown.as_ref(), &state).await;
         } else if shown.as_ref() != Some(&state) {
             send(&RehearsalMessage::State { state: state.clone() });
         }
@@ -77,6 +87,6 @@ async fn answer(rehearsal: &mut Rehearsal, line: &str) -> RehearsalMessage {
 
 fn send(message: &RehearsalMessage) {
     if let Ok(line) = serde_json::to_string(message) {
-        output::line(line);
+        output::verbatim(line);
     }
 }

@@ -1,0 +1,45 @@
+//! `hearth backup restore` in a practice run.
+//!
+//! The new practice computer already runs an empty node with the practice run's settings, so that node restores the
+//! backup. It refuses real keys.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::ensure;
+use hearth_api::client::Client;
+use hearth_api::commands::RestoreBackupRequest;
+use hearth_api::message::Role;
+use hearth_api::secret::Secret;
+use hearth_demo::rehearsal::PracticeDirs;
+use hearth_ssv_node::backup::is_backup;
+
+use crate::node::asking;
+use crate::output;
+use crate::progress::spinner;
+
+pub(super) fn restore(dirs: &PracticeDirs, file: &Path, passphrase: Secret) -> anyhow::Result<ExitCode> {
+    ensure!(
+        !is_backup(file),
+        "A practice run can't restore an SSV operator key, because the file doesn't show whether the key is a real one. \
+         To check the backup instead, use: hearth backup test {}",
+        output::argument(file)
+    );
+    let path = std::path::absolute(file)?.display().to_string();
+
+    asking(async {
+        let mut node = Client::connect(&dirs.data_dir, Role::Cli).await?;
+        let spinner = spinner("Opening the key shares");
+        let restored = node.bring_back(RestoreBackupRequest { path, passphrase, confirmed: true }).await?;
+        drop(spinner);
+
+        output::line(format!("Restored the backup to {}.", restored.folder));
+        output::warnings(&restored.warnings);
+        output::line(
+            "\nYour practice node is already running, and waits three epochs before it signs. On a real computer, you \
+             would restore into an empty data directory and then start the node, which waits about 20 minutes.\n\n\
+             To follow it: hearth status",
+        );
+        Ok(ExitCode::SUCCESS)
+    })
+}

@@ -1,0 +1,249 @@
+//! The real command for each step of a practice run, ready to paste.
+//!
+//! Each command stays on one line and names both practice directories. An exported variable would outlast the
+//! practice run, and a real cluster created in that shell would lose its sealing key.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::committee::CommitteeAction;
+use hearth_api::rehearsal::RehearsalState;
+use hearth_api::shared_stake::SharedKind;
+use hearth_types::ValidatorIndex;
+
+use super::step::{RunKind, Step};
+use crate::output::argument;
+
+/// Members of the suggested shared stake, who pay 8 ETH each.
+const MEMBERS: usize = 4;
+
+pub(super) struct Guide {
+    /// The options that select the practice node.
+    node_options: String,
+    /// Directory for the user's backups, which survives the loss of their computer.
+    files: PathBuf,
+    own_wallet: String,
+    member_wallets: Vec<String>,
+}
+
+impl Guide {
+    pub(super) fn new(state: &RehearsalState, state_dir: &Path) -> Self {
+        let data_dir = argument(Path::new(&state.folder));
+        Self {
+            node_options: format!("--data-dir {data_dir} --state-dir {}", argument(state_dir)),
+            files: PathBuf::from(&state.files),
+            own_wallet: state.wallet.clone(),
+            member_wallets: state.wallets.iter().take(MEMBERS).map(|wallet| wallet.address.clone()).collect(),
+        }
+    }
+
+    pub(super) fn describe(&self, step: &Step) -> String {
+        const DEPOSIT: &str = "validator deposit send --browser";
+        match step {
+            Step::Plan => self.plans(),
+            Step::Invite => "Your node has open invitations. To send them, type here: invite".to_owned(),
+            Step::BackUp(_) => {
+                self.suggest("Next, back up your key share", &format!("backup create {}", self.new_backup()))
+            }
+            Step::FirstDeposit => self.suggest("Next, make the first deposit", DEPOSIT),
+            Step::SecondDeposit => self.suggest("The first deposit is final. Next, deposit the rest", DEPOSIT),
+            Step::Safe(kind) => self.safe_step(*kind),
+            Step::Execute(hash) => self.suggest(
+                "Your friends have signed. Next, execute the proposal",
+                &format!("safe execute {:.22} --browser", hash.to_string()),
+            ),
+            Step::Committee(action) => self.committee_step(*action),
+            Step::CommitteeDeposit(keyshares) => self.suggest(
+                "Next, make the deposit",
+                &format!("{DEPOSIT} --keyshares {}", argument(Path::new(keyshares))),
+            ),
+            Step::Explore { validator, kind } => self.things_to_try(*validator, *kind),
+            Step::Restore(backup) => self.restore(backup.as_deref()),
+            Step::Finish => format!(
+                "{}\n\nWhen you're done, press Ctrl-C here to delete the practice run.",
+                self.suggest("Your validator has exited. To follow its stake", "status")
+            ),
+        }
+    }
+
+    pub(super) fn waiting(&self) -> String {
+        self.suggest("There's no new command yet. To see what your node is waiting for", "status")
+    }
+
+    /// `arguments` follow the name of the program.
+    pub(super) fn suggest(&self, purpose: &str, arguments: &str) -> String {
+        format!("{purpose}:\n  hearth {arguments} {}", self.node_options)
+    }
+
+    /// A path for a backup that doesn't exist yet, as a shell argument.
+    pub(super) fn new_backup(&self) -> String {
+        let mut paths = (1..=u16::MAX).map(|number| self.files.join(format!("sam-{number}.hearthbackup")));
+        paths.find(|path| !path.exists()).map_or_else(|| "FILE".to_owned(), |path| argument(&path))
+    }
+
+    pub(super) fn restore(&self, backup: Option<&str>) -> String {
+        let Some(backup) = backup else {
+            return self
+                .suggest("If you have a backup, restore it with its path as FILE", "backup restore FILE");
+        };
+
+        let file = argument(Path::new(backup));
+        [
+            self.suggest("To check your backup without restoring it", &format!("backup test {file}")),
+            self.suggest("To restore it on your new computer", &format!("backup restore {file}")),
+        ]
+        .join("\n\n")
+    }
+
+    fn plans(&self) -> String {
+        let wallet = &self.own_wallet;
+        let options = "--network practice --name Sam";
+        let members: String =
+            self.member_wallets.iter().map(|member| format!(" --member {member}=8")).collect();
+        [
+            self.suggest(
+                "To start with three friends and your own stake",
+                &format!("cluster create family {options} --compounding --withdrawal-address {wallet}"),
+            ),
+            self.suggest(
+                "Or share the stake with them through a Safe",
+                &format!("cluster create family {options}{members} --wallet {wallet}"),
+            ),
+            self.suggest(
+                "Or start with one friend and two professional operators",
+                &format!(
+                    "cluster plan me friend professional professional {options} --withdrawal-address {wallet}"
+                ),
+            ),
+        ]
+        .join("\n\n")
+    }
+
+    fn safe_step(&self, kind: SharedKind) -> String {
+        let (purpose, arguments) = match kind {
+            SharedKind::Trial => ("Next, prove that your wallet can sign for the Safe", "safe trial --browser"),
+            SharedKind::Create => ("Next, create the Safe", "safe create --browser"),
+            SharedKind::Pay => ("Next, pay in your share. Your friends pay after you", "safe pay --browser"),
+            SharedKind::Payout => ("The stake is back in the Safe. Next, pay it out", "safe payout --browser"),
+            _ => ("To see the next step of your shared stake", "safe"),
+        };
+        self.suggest(purpose, arguments)
+    }
+
+    fn committee_step(&self, action: CommitteeAction) -> String {
+        const SEND: &str = "cluster committee send --browser";
+        let key_backup = argument(&self.files.join("operator-key.json"));
+        let (purpose, arguments) = match action {
+            CommitteeAction::CreateKey => {
+                ("Next, create your operator key and its backup", format!("ssv operator create {key_backup}"))
+            }
+            CommitteeAction::TestKeyBackup => ("Next, test that backup", format!("backup test {key_backup}")),
+            CommitteeAction::CompareWords => (
+                "Next, compare your words with the ones your friend sees",
+                "cluster committee words".to_owned(),
+            ),
+            CommitteeAction::SetAccount => {
+                ("Next, name your account", format!("cluster committee account {}", self.own_wallet))
+            }
+            CommitteeAction::RegisterOperator => ("Next, register your operator", SEND.to_owned()),
+            CommitteeAction::AdmitOwner => ("Next, let your account use that operator", SEND.to_owned()),
+            CommitteeAction::Choose => {
+                ("Next, choose the professionals", "cluster committee choose --load-directory".to_owned())
+            }
+            CommitteeAction::Begin => ("Next, start the key ceremony", "cluster committee begin".to_owned()),
+            CommitteeAction::Backup => {
+                ("Next, back up the proofs", format!("cluster committee backup {}", argument(&self.files)))
+            }
+            CommitteeAction::Register => ("Next, register the validator", SEND.to_owned()),
+            CommitteeAction::SetClient
+            | CommitteeAction::Invite
+            | CommitteeAction::SetFeeRecipient
+            | CommitteeAction::Deposit => ("To see your next step", "cluster committee".to_owned()),
+        };
+        self.suggest(purpose, &arguments)
+    }
+
+    fn things_to_try(&self, validator: ValidatorIndex, kind: RunKind) -> String {
+        let money = match kind {
+            RunKind::Friends | RunKind::Professionals => {
+                self.suggest("To see what you can do with its stake", &format!("validator show {validator}"))
+            }
+            RunKind::SharedStake => self.suggest("To see your share of the stake", "safe"),
+        };
+        // Professionals exit a validator when its owner's wallet asks them to.
+        let wallet = if kind == RunKind::Professionals { " --browser" } else { "" };
+        [
+            self.suggest("Your validator is active. To see how it's doing", "status"),
+            money,
+            "To practice an outage or a loss, type here: stop 2, lose 2 or lose computer".to_owned(),
+            self.suggest("To finish, exit the validator", &format!("validator exit {validator}{wallet}")),
+        ]
+        .join("\n\n")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::rehearsal::PracticeWallet;
+    use hearth_types::typed::{PRACTICE_WALLETS, checksum_address};
+    use hearth_types::{ClusterId, Root, Wei};
+
+    use super::*;
+
+    #[test]
+    fn every_step_has_commands_that_parse_and_name_both_directories() {
+        let wallets = PRACTICE_WALLETS.map(|wallet| PracticeWallet {
+            name: None,
+            address: checksum_address(&wallet),
+            balance_wei: Wei::ZERO,
+        });
+        let state = RehearsalState {
+            folder: "run/node".into(),
+            files: "run/files".into(),
+            wallet: wallets[0].address.clone(),
+            wallets: wallets.into(),
+            ..RehearsalState::default()
+        };
+        let guide = Guide::new(&state, Path::new("run/state"));
+
+        for step in all_steps() {
+            let text = guide.describe(&step);
+            let (commands, prose): (Vec<_>, Vec<_>) = text.lines().partition(|line| line.starts_with("  "));
+            assert!(!commands.is_empty(), "{step:?}");
+            assert!(prose.iter().all(|line| line.len() <= 80 && !line.contains("export")), "{text}");
+            for command in commands {
+                assert!(command.ends_with(" --data-dir run/node --state-dir run/state"), "{command}");
+                let parsed = crate::commands::tree().try_get_matches_from(command.split_whitespace());
+                assert!(parsed.is_ok(), "{command}: {parsed:?}");
+            }
+        }
+    }
+
+    fn all_steps() -> Vec<Step> {
+        let validator = ValidatorIndex::new(7);
+        let mut steps = vec![
+            Step::Plan,
+            Step::BackUp(ClusterId::new([1; 32])),
+            Step::FirstDeposit,
+            Step::SecondDeposit,
+            Step::Execute(Root::new([2; 32])),
+            Step::CommitteeDeposit("keyshares.json".into()),
+            Step::Explore { validator, kind: RunKind::Friends },
+            Step::Explore { validator, kind: RunKind::SharedStake },
+            Step::Explore { validator, kind: RunKind::Professionals },
+            Step::Restore(None),
+            Step::Restore(Some("sam.hearthbackup".into())),
+            Step::Finish,
+        ];
+
+        let kinds =
+            [SharedKind::Trial, SharedKind::Create, SharedKind::Pay, SharedKind::Payout, SharedKind::Refund];
+        steps.extend(kinds.map(Step::Safe));
+
+        let actions = "set_client create_key test_key_backup compare_words set_account register_operator admit_owner \
+                       choose begin backup register";
+        steps.extend(
+            actions.split(' ').map(|action| Step::Committee(serde_json::from_value(action.into()).unwrap())),
+        );
+        steps
+    }
+}

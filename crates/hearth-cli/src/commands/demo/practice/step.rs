@@ -1,0 +1,141 @@
+//! The user's next step in a practice run, according to their node.
+
+use hearth_api::client::Client;
+use hearth_api::commands::{ClusterRequest, FormingRequest, KeysRequest, StatusRequest};
+use hearth_api::committee::{Committee, CommitteeAction};
+use hearth_api::deposit::DepositStep;
+use hearth_api::error::UiError;
+use hearth_api::feature::Feature;
+use hearth_api::forming::FormingStage;
+use hearth_api::setup::{SetupStepKind, SetupStepState};
+use hearth_api::shared_stake::SharedKind;
+use hearth_api::view::{ClusterStage, ClusterView, NodeView};
+use hearth_demo::rehearsal::unfinished_committee;
+use hearth_status::MemberTurn;
+use hearth_types::{ClusterId, Root, ValidatorIndex};
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) enum Step {
+    /// Choose between friends, a shared stake and professionals.
+    Plan,
+    Invite,
+    /// Back up the key shares of this cluster.
+    BackUp(ClusterId),
+    FirstDeposit,
+    SecondDeposit,
+    /// Begin a step of a shared stake.
+    Safe(SharedKind),
+    /// Execute the Safe's proposal with this hash.
+    Execute(Root),
+    Committee(CommitteeAction),
+    /// Deposit for the validators in this keyshares file.
+    CommitteeDeposit(String),
+    /// The validator is active, and the user can try things or exit.
+    Explore {
+        validator: ValidatorIndex,
+        kind: RunKind,
+    },
+    /// Restore a backup, whose path may be known.
+    Restore(Option<String>),
+    Finish,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum RunKind {
+    Friends,
+    SharedStake,
+    Professionals,
+}
+
+impl Step {
+    /// `None` while the user can only wait, or follow a command that is still running.
+    pub(super) async fn read(node: &mut Client) -> Result<Option<Self>, UiError> {
+        if let Some(committee) = unfinished_committee(node).await? {
+            return Ok(committee_step(committee));
+        }
+
+        let forming = node.forming(FormingRequest::default()).await?.forming;
+        let forming = forming.filter(|forming| forming.stage != FormingStage::Refused);
+        if forming.as_ref().is_some_and(|forming| forming.formed.is_none()) {
+            return Ok(None);
+        }
+
+        let view = node.status(StatusRequest {}).await?;
+        match view.clusters.last() {
+            Some(cluster) => cluster_step(node, &view, cluster).await,
+            // The node is still opening its new cluster.
+            None if forming.is_some() => Ok(None),
+            None => Ok(Some(Self::Plan)),
+        }
+    }
+}
+
+fn committee_step(committee: Committee) -> Option<Step> {
+    match committee.due? {
+        // The practice run knows better whether a friend still needs the link.
+        CommitteeAction::Invite => None,
+        CommitteeAction::Deposit => committee.keyshares.map(Step::CommitteeDeposit),
+        action => Some(Step::Committee(action)),
+    }
+}
+
+async fn cluster_step(
+    node: &mut Client,
+    view: &NodeView,
+    cluster: &ClusterView,
+) -> Result<Option<Step>, UiError> {
+    let id = Some(cluster.id);
+    let needs_backup = cluster.has(Feature::KeyShares) && cluster.stage != ClusterStage::Exited;
+    if needs_backup && node.keys(KeysRequest { cluster: id }).await?.tested_ms.is_none() {
+        return Ok(Some(Step::BackUp(cluster.id)));
+    }
+    if let Some(step) = payment_step(view, cluster) {
+        return Ok(Some(step));
+    }
+
+    match cluster.stage {
+        ClusterStage::Unknown | ClusterStage::Queued => Ok(None),
+        ClusterStage::Exited => Ok(Some(Step::Finish)),
+        ClusterStage::Active => {
+            let validators = node.cluster(ClusterRequest { cluster: id }).await?.validators;
+            let staying = validators.iter().filter(|validator| validator.exit_ms.is_none());
+            let validator = staying.filter_map(|validator| validator.index).min();
+            let kind = run_kind(cluster);
+            Ok(validator.map(|validator| Step::Explore { validator, kind }))
+        }
+    }
+}
+
+const fn run_kind(cluster: &ClusterView) -> RunKind {
+    if cluster.is_committee {
+        RunKind::Professionals
+    } else if cluster.shared.is_some() {
+        RunKind::SharedStake
+    } else {
+        RunKind::Friends
+    }
+}
+
+/// The step that needs the user's wallet, if one is due.
+fn payment_step(view: &NodeView, cluster: &ClusterView) -> Option<Step> {
+    if let Some(shared) = &cluster.shared {
+        match MemberTurn::of(shared)? {
+            MemberTurn::Begin(SharedKind::Deposit) => {}
+            MemberTurn::Begin(kind) => return Some(Step::Safe(kind)),
+            MemberTurn::Execute(proposal) => return Some(Step::Execute(proposal.hash)),
+            // Practice friends propose nothing, and pay only from their own wallets.
+            MemberTurn::Sign(_) | MemberTurn::Claim | MemberTurn::ConfirmWallet => return None,
+        }
+    }
+
+    // The deposit would be refused until the other operators have tested their backups.
+    let deposit = view.node.setup.as_ref()?.step(SetupStepKind::Deposit)?;
+    if deposit.state != SetupStepState::Open {
+        return None;
+    }
+    match cluster.deposit.step {
+        DepositStep::First { .. } => Some(Step::FirstDeposit),
+        DepositStep::Rest { .. } => Some(Step::SecondDeposit),
+        _ => None,
+    }
+}

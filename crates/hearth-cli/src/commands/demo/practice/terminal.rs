@@ -1,0 +1,237 @@
+//! The practice run's own terminal. It plays the other operators, and suggests real commands for a second terminal.
+//!
+//! Nothing typed here acts for the user's node, so every step passes the checks of its real command.
+
+use hearth_api::commands::KeysRequest;
+use hearth_api::error::UiError;
+use hearth_api::rehearsal::{
+    OWN_NODE, PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState,
+};
+use hearth_demo::rehearsal::Rehearsal;
+
+use super::guide::Guide;
+use super::step::Step;
+use crate::output;
+
+const INTRODUCTION: &str = "\
+This is a practice run on a simulated chain. No real ETH is involved.
+
+Your practice node is running. Paste the commands shown here into a second
+terminal. They're the real commands, with two additions: --data-dir and
+--state-dir keep them away from your real node. With --browser, a simulated
+practice wallet takes the place of your browser's wallet.";
+
+const HELP: &str = "\
+Type here to play the rest of the world:
+  invite            send your open invitations to the practice operators
+  stop N, start N   cut the power of operator N, or start it again (you are 1)
+  lose N            lose that operator for good
+  lose computer     lose your own computer, and get an empty one
+  next              show your next command again
+Ctrl-C ends the practice run and deletes it.";
+
+/// A line that the user has typed.
+#[derive(Debug, Eq, PartialEq)]
+enum Input {
+    /// Something that happens outside the user's node.
+    Event(RehearsalCommand),
+    Next,
+    /// A word that once took this step, and now shows its real command.
+    Former(Former),
+    Unknown,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum Former {
+    Backup,
+    Restore,
+    Send,
+    Deposit,
+    Add,
+    Withdraw,
+}
+
+pub(super) struct Terminal {
+    guide: Guide,
+    /// The step that was printed last.
+    shown_step: Option<Step>,
+    /// The user's latest backup, as their node knew it before its computer was lost.
+    backup: Option<String>,
+    has_lost_cluster: bool,
+}
+
+impl Terminal {
+    pub(super) fn open(guide: Guide) -> Self {
+        output::verbatim(format!("{INTRODUCTION}\n\n{HELP}\n"));
+        Self { guide, shown_step: None, backup: None, has_lost_cluster: false }
+    }
+
+    /// Prints what has changed since the state `before`, and the next step if it's a new one.
+    pub(super) async fn update(
+        &mut self,
+        rehearsal: &mut Rehearsal,
+        before: Option<&RehearsalState>,
+        state: &RehearsalState,
+    ) {
+        for operator in &state.operators {
+            if before.is_none_or(|before| !before.operators.contains(operator)) {
+                output::line(format!("{} ({}) {}", operator.name, operator.id, condition(operator)));
+            }
+        }
+
+        let step = self.next_step(rehearsal, state).await;
+        if let Some(new) = step.as_ref()
+            && step != self.shown_step
+        {
+            output::verbatim(format!("\n{}\n", self.guide.describe(new)));
+            self.shown_step = step;
+        }
+    }
+
+    pub(super) async fn answer(&mut self, rehearsal: &mut Rehearsal, line: &str) {
+        let text = match parse(line) {
+            Input::Event(event) => return self.play(rehearsal, event).await,
+            Input::Next => {
+                let state = rehearsal.state().await;
+                let step = self.next_step(rehearsal, &state).await;
+                step.map_or_else(|| self.guide.waiting(), |step| self.guide.describe(&step))
+            }
+            Input::Former(word) => self.real_command(rehearsal, word).await,
+            Input::Unknown => HELP.to_owned(),
+        };
+        output::verbatim(format!("\n{text}\n"));
+    }
+
+    /// `None` while the user can only wait, or while their node is stopped.
+    async fn next_step(&mut self, rehearsal: &mut Rehearsal, state: &RehearsalState) -> Option<Step> {
+        if state.open_invitations > 0 {
+            return Some(Step::Invite);
+        }
+
+        let step = Step::read(&mut rehearsal.own_node().await.ok()?).await.ok()??;
+        if step != Step::Plan {
+            self.has_lost_cluster = false;
+        }
+        Some(if self.has_lost_cluster { Step::Restore(self.backup.clone()) } else { step })
+    }
+
+    async fn play(&mut self, rehearsal: &mut Rehearsal, event: RehearsalCommand) {
+        let loses_computer = event == RehearsalCommand::LoseComputer;
+        let stops_own_node = loses_computer || event == RehearsalCommand::Stop { operator: OWN_NODE };
+        if stops_own_node && rehearsal.is_own_node_external().await {
+            output::line("You started your node in another terminal. Press Ctrl-C there to stop it.");
+            return;
+        }
+        if loses_computer {
+            self.remember_backup(rehearsal).await;
+        }
+
+        match rehearsal.execute(event).await {
+            Ok(_) => output::line("Done."),
+            Err(error) => print_error(error),
+        }
+    }
+
+    async fn remember_backup(&mut self, rehearsal: &mut Rehearsal) {
+        let keys = async { rehearsal.own_node().await?.keys(KeysRequest::default()).await };
+        let Ok(mut keys) = keys.await else {
+            // A stopped node can't say, so the guide leaves the file to the user.
+            self.has_lost_cluster = self.shown_step != Some(Step::Plan);
+            return;
+        };
+
+        if keys.operator_key.is_some() {
+            output::line("A practice run can't restore an SSV operator key, so you'll start over.");
+        }
+        if keys.shares.is_empty() {
+            return;
+        }
+
+        // A restored node has a backup, but doesn't know its path.
+        self.backup = keys.backups.pop().or(self.backup.take());
+        self.has_lost_cluster = keys.backed_up_ms.is_some();
+        if !self.has_lost_cluster {
+            output::line("You had no backup, so your key share is gone, and you'll start over.");
+        }
+    }
+
+    async fn real_command(&self, rehearsal: &mut Rehearsal, word: Former) -> String {
+        let due = async { Step::read(&mut rehearsal.own_node().await?).await };
+        let is_committee_step = matches!(word, Former::Backup | Former::Send | Former::Deposit);
+        if let Ok(Some(step @ (Step::Committee(_) | Step::CommitteeDeposit(_)))) = due.await
+            && is_committee_step
+        {
+            return self.guide.describe(&step);
+        }
+
+        let arguments = match word {
+            Former::Backup => format!("backup create {}", self.guide.new_backup()),
+            Former::Restore => return self.guide.restore(self.backup.as_deref()),
+            Former::Send => "cluster committee send --browser".to_owned(),
+            Former::Deposit => "validator deposit send --browser".to_owned(),
+            Former::Add => "validator top-up VALIDATOR 1 --browser".to_owned(),
+            Former::Withdraw => "validator withdraw VALIDATOR 1 --browser".to_owned(),
+        };
+        self.guide.suggest("Use the real command for that, in your second terminal", &arguments)
+    }
+}
+
+fn parse(line: &str) -> Input {
+    let for_operator = |number: &str, event: fn(u8) -> RehearsalCommand| {
+        number.parse().map_or(Input::Unknown, |operator| Input::Event(event(operator)))
+    };
+    match line.split_whitespace().collect::<Vec<_>>().as_slice() {
+        ["invite"] => Input::Event(RehearsalCommand::Invite),
+        ["stop", number] => for_operator(number, |operator| RehearsalCommand::Stop { operator }),
+        ["start", number] => for_operator(number, |operator| RehearsalCommand::Start { operator }),
+        ["lose", "computer"] => Input::Event(RehearsalCommand::LoseComputer),
+        ["lose", number] => for_operator(number, |operator| RehearsalCommand::Lose { operator }),
+        [] | ["next"] => Input::Next,
+        ["backup"] => Input::Former(Former::Backup),
+        ["restore"] => Input::Former(Former::Restore),
+        ["send"] => Input::Former(Former::Send),
+        ["deposit"] => Input::Former(Former::Deposit),
+        ["add"] => Input::Former(Former::Add),
+        ["withdraw"] => Input::Former(Former::Withdraw),
+        _ => Input::Unknown,
+    }
+}
+
+fn print_error(UiError { message, remedy, details, .. }: UiError) {
+    // The message of a refused value is generic, and its remedy has the reason.
+    let is_generic = message == UiError::value_refused("").message;
+    output::line(if is_generic { remedy } else { format!("{message} {remedy}") });
+    details.into_iter().for_each(output::line);
+}
+
+fn condition(operator: &PracticeOperator) -> String {
+    match (operator.state, &operator.problem) {
+        (PracticeOperatorState::Lost, _) => "is lost.".to_owned(),
+        (PracticeOperatorState::Stopped, _) => "is stopped.".to_owned(),
+        (PracticeOperatorState::Running, Some(problem)) => format!("has a problem: {problem}"),
+        (PracticeOperatorState::Running, None) if operator.words.is_empty() => "is online.".to_owned(),
+        (PracticeOperatorState::Running, None) => format!("sees: {}", operator.words.join(" ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_of_earlier_versions_are_understood_and_none_acts_for_the_user() {
+        for word in ["backup", "restore", "send", "deposit", "add", "withdraw"] {
+            assert!(matches!(parse(word), Input::Former(_)), "{word}");
+        }
+        assert_eq!(parse("next"), Input::Next);
+        assert_eq!(parse(" lose  3 "), Input::Event(RehearsalCommand::Lose { operator: 3 }));
+        assert_eq!(parse("stop Maya"), Input::Unknown);
+    }
+
+    #[test]
+    fn opening_screen_fits_80_columns() {
+        for line in INTRODUCTION.lines().chain(HELP.lines()) {
+            assert!(line.len() <= 80, "{line}");
+        }
+    }
+}
