@@ -199,6 +199,9 @@ fn sample(placeholder: &str) -> &'static str {
     }
 }
 
+/// Options that some commands keep as hidden aliases, each with the name that their help shows.
+const RENAMED_OPTIONS: &[(&str, &str)] = &[("--name", "--nickname")];
+
 /// Part of a command's help that describes an option, on one line.
 fn described(help: &str, name: &str) -> Option<String> {
     let starts = |line: &str| line.trim_start().starts_with('-') && line.len() - line.trim_start().len() <= 6;
@@ -250,7 +253,9 @@ fn accepts_changed_commands(text: &str, earlier: &str) {
             accepts(&forms.iter().filter_map(|forms| forms.get(round)).flatten().cloned().collect::<Vec<_>>());
         }
         for argument in given.iter().filter(|argument| !argument.name.is_empty()) {
-            let text = described(&help, argument.name).unwrap_or_default();
+            let renamed = RENAMED_OPTIONS.iter().find(|(old, _)| *old == argument.name);
+            let text =
+                described(&help, argument.name).or_else(|| described(&help, renamed?.1)).unwrap_or_default();
             if let Some(default) = argument.facts.get("default").filter(|default| **default != OLD_FOLDER) {
                 let same = [format!("[default: {default}]"), format!("Default: {default}")];
                 let same = same.iter().any(|same| text.contains(same));

@@ -293,20 +293,27 @@ impl Owner {
         }
     }
 
-    /// Starts `hearth invite` without a terminal, in the folder above the data folder.
-    fn invite(&self, options: &str) -> Running {
+    /// Starts `hearth cluster …` without a terminal, in the directory above the data directory.
+    fn cluster(&self, arguments: &str) -> Running {
         let mut command = Command::new(hearth());
-        command.arg("invite").args(options.split_whitespace()).arg("--data-dir").arg(&self.folder);
+        command.arg("cluster").args(arguments.split_whitespace()).arg("--data-dir").arg(&self.folder);
         command.current_dir(self.folder.join(".."));
-        Running::start(command, &self.folder.with_extension("invite.log"))
+
+        let subcommand = arguments.split_whitespace().next().expect("a subcommand");
+        Running::start(command, &self.folder.with_extension(format!("{subcommand}.log")))
     }
 
-    /// Continues `hearth invite` in a terminal, and types these lines. It needs `script` of util-linux.
-    fn answer_invite(&self, lines: &str) -> Running {
-        let line = r#"printf %s "$TYPED" | script -qec '"$PROGRAM" invite --data-dir "$FOLDER"' /dev/null"#;
+    fn create(&self, options: &str) -> Running {
+        self.cluster(&format!("create {options}"))
+    }
+
+    /// Starts `hearth cluster continue` in a terminal, and types these lines. It needs `script` of util-linux.
+    fn continue_in_terminal(&self, lines: &str) -> Running {
+        let line =
+            r#"printf %s "$TYPED" | script -qec '"$PROGRAM" cluster continue --data-dir "$FOLDER"' /dev/null"#;
         let mut command = Command::new("sh");
         command.args(["-c", line]).env("TYPED", lines).env("PROGRAM", hearth()).env("FOLDER", &self.folder);
-        Running::start(command, &self.folder.with_extension("invite.log"))
+        Running::start(command, &self.folder.with_extension("terminal.log"))
     }
 
     pub(crate) async fn restart(&mut self) {
@@ -316,10 +323,11 @@ impl Owner {
     }
 }
 
-/// Options of `hearth invite` in the manual, with the values of the test.
+/// Options of `hearth cluster create` in the manual, with the values of the test.
 fn split_of_the_manual() -> String {
     let page = std::fs::read_to_string(workspace().join("docs/terminal.md")).expect("the page exists");
-    let options = page.lines().find_map(|line| line.strip_prefix("    hearth invite ")).expect("a command");
+    let options =
+        page.lines().find_map(|line| line.strip_prefix("    hearth cluster create ")).expect("a command");
     let options = options.replace("~/.lighthouse/hoodi", "solo").replace("hoodi", "devnet");
     format!("{} --password-file typed --address 127.0.0.1:1", options.replace("1234567,1234568", "0"))
 }
@@ -327,7 +335,8 @@ fn split_of_the_manual() -> String {
 /// Waits for the end of a command, and checks its result and its output.
 fn assert_ends(mut command: Running, succeeds: bool, parts: &[&str]) {
     let has_succeeded = command.wait();
-    let output = command.log();
+    // A terminal wraps long lines.
+    let output = command.log().replace("\r\n", " ");
     assert!(has_succeeded == succeeds && parts.iter().all(|part| output.contains(part)), "{parts:?}: {output}");
 }
 
@@ -387,12 +396,12 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     std::fs::write(lobby.place.path().join("typed"), "the password").expect("the folder is ours");
     let keystores = "--split-keys-dir solo --password-file typed";
     let options = format!("friends --network devnet --name Sam --address 127.0.0.1:1 {keystores}");
-    assert_ends(sam.invite(&options), false, &["--split-validators", &known.to_string(), "is left out"]);
-    sam.invite(&split_of_the_manual()).wait_for("hearth://join/");
+    assert_ends(sam.create(&options), false, &["--split-validators", &known.to_string(), "is left out"]);
+    sam.create(&split_of_the_manual()).wait_for("hearth://join/");
     let planned = sam.sees("the plan", |_| true).await.plan;
     assert_eq!((planned.split, planned.withdrawal_address), (vec![known], BURN_ADDRESS.to_owned()));
     // The command cannot choose a port that stays free during the restart.
-    assert_ends(sam.invite("--cancel"), true, &[]);
+    assert_ends(sam.create("--cancel"), true, &["Invitation canceled."]);
     sam.window.open_keystores(open("the password")).await.expect("they open");
 
     let plan = PlanClusterRequest { split: Some(vec![known]), ..sam.plan(1) };
@@ -422,7 +431,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     sam.sees("that the key is forgotten", |forming| forming.needs_keystores).await;
     let early = sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("there is no key");
     assert!(early.remedy.contains("Open them again"), "{early:?}");
-    assert_ends(sam.invite(""), false, &["hearth invite --split-keys-dir"]);
+    assert_ends(sam.cluster("continue"), false, &["hearth cluster create --split-keys-dir"]);
     let deadline = Instant::now() + TIMEOUT;
     while sam.window.stake(StakeRequest { validator: "0".into() }).await.is_err() {
         sam.node.assert_in_time(deadline, "the node reads the chain again");
@@ -431,7 +440,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     lobby.get_ready().await;
     let sam = &mut lobby.all[0];
     add_disabled_validator(&chain, &folder.join("more"), lower);
-    assert_ends(sam.invite(keystores), false, &["1 is left out", "is disabled", "in a terminal"]);
+    assert_ends(sam.create(keystores), false, &["1 is left out", "is disabled", "in a terminal"]);
     let early =
         sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("the old client runs");
     assert!(early.remedy.contains("old validator client"), "{early:?}");
@@ -442,12 +451,12 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     write_teku_history(&folder, None, known, 3);
     if cfg!(target_os = "linux") {
         assert_ends(
-            sam.answer_invite("yes\n"),
+            sam.continue_in_terminal("yes\n"),
             false,
             &["validator 0 ", "solo", "slashing", "has not started"],
         );
         assert_ends(
-            sam.answer_invite("keys removed\nabsent.json\n\n"),
+            sam.continue_in_terminal("keys removed\nabsent.json\n\n"),
             true,
             &["cannot be used", "Every operator has", "Make no deposit"],
         );
@@ -671,7 +680,8 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
     // The app sends the peer addresses last. The words need no second comparison.
     let addresses = SetDefinitionRequest { peers: peers.collect(), ..SetDefinitionRequest::default() };
     owner.window.set_definition(addresses).await.expect("the definition stays");
-    owner.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect("all is set");
+    let command = owner.cluster("continue");
+    owner.sees("the ceremony", |forming| forming.stage == FormingStage::Ceremony).await;
 
     let mut institutions: Vec<Running> = [1, 2, 4]
         .into_iter()
@@ -693,6 +703,9 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
         let cluster = formed.formed.as_ref().expect("a cluster").cluster.to_string();
         assert!(institution.log().contains(&cluster), "{cluster}: {}", institution.log());
     }
+    assert_ends(command, true, &["The cluster has its keys."]);
+    assert_ends(owner.cluster("enr"), true, &[&ours]);
+    assert_ends(owner.cluster("show"), true, &[&ours]);
 }
 
 // Shows: one-seat-invitation
@@ -724,13 +737,28 @@ async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
     let read = lobby.all[1].window.read_invite(from_file).await.expect("it is the same");
     assert_eq!(read.link, links[0]);
 
+    let mut organizer = lobby.all[0].cluster("continue");
+    organizer.wait_for(&links[2]);
     lobby.all[1].takes(&links[0]).await.expect("a free seat");
-    lobby.all[0].sees("Maya", |forming| forming.seats[1].taken).await;
+    organizer.wait_for("Maya took seat 2.");
+    let shown = organizer.log();
+    assert_eq!(shown.matches(&links[2]).count(), 1, "the list isn't repeated: {shown}");
+    assert!(shown.contains("hearth join 'LINK'\n") && shown.contains("cluster cancel --data-dir"), "{shown}");
+    drop(organizer);
+
+    let second = format!("second --network devnet --withdrawal-address {BURN_ADDRESS}");
+    let ways_out = ["hearth cluster continue", "hearth cluster cancel"];
+    assert_ends(lobby.all[0].create(&second), false, &ways_out);
+    assert_ends(lobby.all[1].cluster(&format!("join {}", links[1])), false, &ways_out);
+    assert_ends(lobby.all[1].cluster("reopen 3"), false, &["Only the organizer"]);
+
     lobby.all[2].takes(&links[0]).await.expect("only the organizer knows that it is used");
     let refused = lobby.all[2].sees("a refusal", |forming| forming.stage == FormingStage::Refused).await;
     assert!(refused.trouble.unwrap_or_default().contains("another node has used"));
-    let leave = LeaveFormingRequest { confirmed: true };
-    lobby.all[2].window.leave_forming(leave.clone()).await.expect("there is nothing to keep");
+    // The refused attempt doesn't block the next one, and the command leaves none behind.
+    let join_again = format!("join {} --yes --nickname Priya --address 127.0.0.1:1", links[0]);
+    assert_ends(lobby.all[2].cluster(&join_again), false, &["another node has used", "a new link"]);
+    assert_ends(lobby.all[2].cluster("cancel"), false, &["nothing to cancel"]);
 
     lobby.all[0].restart().await;
     lobby.all[0].sees("Maya again", |forming| forming.seats[1].taken && forming.seats[1].here).await;
@@ -742,10 +770,20 @@ async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
     assert_ne!(fresh, links[1]);
     lobby.all[2].takes(&links[1]).await.expect("its format is valid");
     lobby.all[2].sees("a rejected connection", |forming| !forming.connected && forming.trouble.is_some()).await;
-    lobby.all[2].window.leave_forming(leave.clone()).await.expect("there is nothing to keep");
-    lobby.all[2].takes(&fresh).await.expect("a free seat");
+    lobby.all[2].takes(&fresh).await.expect("a withdrawn link doesn't block the next one");
     lobby.all[2].sees("the organizer", |forming| forming.connected).await;
-    lobby.all[1].window.leave_forming(leave).await.expect("they can leave");
+    lobby.all[1].sees("the organizer again", |forming| forming.connected && forming.seats[2].taken).await;
+    assert_ends(lobby.all[1].cluster("cancel"), true, &["given up your seat"]);
     let left = lobby.all[0].sees("a free seat", |forming| !forming.seats[1].taken).await;
     assert!(left.seats[1].link.is_some(), "the link is not valid again: {left:#?}");
+
+    let sam = &mut lobby.all[0];
+    assert_ends(sam.cluster("reopen 3"), false, &["--yes"]);
+    let mut reopen = sam.cluster("reopen 3 --yes");
+    assert!(reopen.wait(), "{}", reopen.log());
+    let newest = sam.sees("the seats", |_| true).await.seats[2].link.clone().expect("the seat is free");
+    assert!(newest != fresh && reopen.log().contains(&newest), "{}", reopen.log());
+
+    assert_ends(sam.cluster("cancel"), true, &["Invitation canceled."]);
+    assert_ends(sam.cluster("continue"), false, &["nothing to continue"]);
 }

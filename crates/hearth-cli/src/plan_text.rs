@@ -47,7 +47,7 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
         shared,
     } = plan;
 
-    let money = if *real_money { "with real money" } else { "a test network" };
+    let money = if *real_money { "with real money" } else { "a testnet" };
     let mut lines = shared.as_ref().map(shared_stake).unwrap_or_default();
     lines.extend([format!("  cluster  {}", plain(name)), format!("  network  {}, {money}", plain(network))]);
     for AddressShare { address, validators } in withdrawals {
@@ -67,7 +67,8 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
         // A change keeps the fee recipient in force, which may not be that of its lock.
         lines.push(format!("  fees of blocks go to {}", plain(fee_recipient)));
         lines.push(format!(
-            "\nAny {threshold} of the {operators} operators can sign, and can take the full key."
+            "\nThe threshold is {threshold} of {operators}: any {threshold} operators can sign, \
+             and can take the full key."
         ));
     } else {
         lines.push(format!("\n{}", effect.iter().map(|line| plain(line)).collect::<Vec<_>>().join("\n")));

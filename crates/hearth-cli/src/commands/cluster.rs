@@ -1,6 +1,7 @@
 //! `hearth cluster`: forms a cluster or a committee, and manages its operators.
 
 pub(super) mod away;
+pub(super) mod cancel;
 mod charon_seat;
 pub(super) mod charter;
 pub(super) mod committee;
@@ -12,9 +13,13 @@ mod live_drill;
 pub(super) mod lobby;
 pub(super) mod moved_keys;
 mod old_client;
+mod operators;
 pub(super) mod plan;
 pub(super) mod relay;
+mod reopen;
 pub(super) mod report;
+mod resume;
+mod setup;
 mod split;
 
 use std::process::ExitCode;
@@ -25,49 +30,95 @@ use super::charon::create;
 
 #[derive(Subcommand)]
 pub(crate) enum Command {
-    /// Create a cluster, and print an invitation for each of the other operators.
+    /// Create a cluster, and invite the other operators.
     ///
-    /// This follows along until everyone has compared the words and the keys exist. Your node does the work, so you can
-    /// interrupt the command at any time.
+    /// This prints an invitation link for each of them, and follows along until everyone has compared the words and
+    /// the key ceremony (DKG) is done. Your node must be running. It does the work, so you can press Ctrl-C at any
+    /// time, and come back with: hearth cluster continue
+    #[command(after_help = "Examples:\n  \
+        hearth cluster create family --network hoodi --withdrawal-address ADDRESS --nickname Sam\n  \
+        hearth cluster create club --network hoodi --withdrawal-address ADDRESS --operators 7 --validators 2")]
     Create(Box<lobby::InviteArguments>),
-    /// Join a cluster with an invitation, or take part in a change to yours.
+    /// Join a cluster by invitation, or accept a change to yours.
     ///
-    /// This shows the plan first, and then follows along until everyone has compared the words and the keys exist.
-    ///
-    /// If the plan includes professional SSV operators, continue with: hearth cluster committee
+    /// This shows the plan first, and then follows along until everyone has compared the words and the key ceremony
+    /// (DKG) is done. Your node must be running. It does the work, so you can press Ctrl-C at any time, and come back
+    /// with: hearth cluster continue
+    #[command(after_help = "Examples:\n  hearth cluster join 'LINK' --nickname Maya\n  hearth cluster join")]
     Join(lobby::JoinArguments),
-    /// Compare the cost and the trust that a mix of friends and professionals needs.
+    /// Pick up an unfinished setup or change where you left off.
     ///
-    /// With only the seats, this needs no node and changes nothing. With a professional, all seats form an SSV
-    /// committee. To start one, add --network and --withdrawal-address, and then follow: hearth cluster committee
-    #[command(after_help = "Example:\n  hearth cluster plan me friend professional professional")]
-    Plan(plan::Arguments),
-    /// Show the checklist for a validator with professional operators, and take its next step.
+    /// For a new cluster or a change to yours, this shows the open invitations or the words to compare, and follows
+    /// along until the key ceremony is done. For an SSV committee, it shows the checklist.
+    Continue(resume::Arguments),
+    /// Free a seat, and print a new invitation for it.
     ///
-    /// The owner starts with hearth cluster plan, and a friend with hearth cluster join. Your node saves the progress
-    /// and reads the chain, so you can stop at any step and come back days later.
-    Committee(committee::Arguments),
+    /// Use this if the wrong person has joined, the words differ, or a link has expired or leaked. The other seats
+    /// stay as they are. Only the organizer can do this, and only until the keys exist.
+    #[command(after_help = "Example:\n  hearth cluster reopen 2")]
+    Reopen(reopen::Arguments),
+    /// Cancel an unfinished setup or change, or give up your seat.
+    ///
+    /// If you're the organizer, your invitations stop working. During a key ceremony, this only stops the ceremony,
+    /// for everyone. It never removes a cluster that has its keys, and never exits a validator.
+    Cancel(cancel::Arguments),
     #[command(flatten)]
     Files(files::Command),
+    /// Add an operator to your cluster.
+    ///
+    /// This prints an invitation for the new operator, and asks the others to accept the change. Everyone gets new key
+    /// shares in a key ceremony, while the cluster keeps signing.
+    AddOperator(operators::ChangeArguments),
+    /// Remove one or more operators from your cluster.
+    ///
+    /// They don't need to be online. The others accept the change, and get new key shares in a key ceremony, while the
+    /// cluster keeps signing.
+    #[command(after_help = "Example:\n  hearth cluster remove-operator 4")]
+    RemoveOperator(operators::RemoveArguments),
+    /// Give an operator's seat to someone new.
+    ///
+    /// The operator who leaves doesn't need to be online. This prints an invitation for the new one, and asks the
+    /// others to accept the change. Everyone gets new key shares in a key ceremony, while the cluster keeps signing.
+    #[command(after_help = "Example:\n  hearth cluster replace-operator 4")]
+    ReplaceOperator(operators::ReplaceArguments),
     /// Announce or end planned downtime.
     ///
     /// The other operators' nodes agree if they can sign without you, and nobody else is away at that time. They don't
     /// raise alerts about your node while it lasts.
     Away(away::Arguments),
-    /// Show which clients, providers and connections the operators share, and what happens if one fails.
+    /// Compare mixes of friends and professional operators.
+    ///
+    /// This shows what a mix costs, and whom you have to trust. With only the seats, it needs no node and changes
+    /// nothing. With a professional, all seats form an SSV committee. To start one, add --network and
+    /// --withdrawal-address, and then follow: hearth cluster committee
+    #[command(after_help = "Example:\n  hearth cluster plan me friend professional professional")]
+    Plan(plan::Arguments),
+    /// Follow the setup checklist of an SSV committee.
+    ///
+    /// A committee has professional operators. Its owner starts with `hearth cluster plan`, and a friend with
+    /// `hearth cluster join`. Your node saves the progress and reads the chain, so you can stop at any step and come
+    /// back days later.
+    Committee(committee::Arguments),
+    /// Find single points of failure among the operators.
+    ///
+    /// This shows which clients, providers and connections the operators share, and what happens if one fails.
     Diversity(diversity::Arguments),
     /// Test what happens if an operator or a client fails.
     #[command(subcommand)]
     Drill(drill::Command),
-    /// Show, propose, sign or leave the charter, in which the operators set their own targets.
+    /// Agree on targets, such as uptime, with the other operators.
+    ///
+    /// The operators write their targets in a charter. You can show, propose, sign or leave it.
     Charter(charter::Arguments),
-    /// Show whether the operators met their targets in a month, or verify such a report.
+    /// Show whether the operators met their targets in a month.
     ///
     /// The operators observe each other, so one faulty or dishonest operator can't change the result.
     Report(report::Arguments),
     /// Show your node's record (ENR).
+    ///
+    /// Once your node has a cluster, this is the record by which the other operators know it.
     Enr(create::ShowArguments),
-    /// Run a relay, which connects operators who have no public address.
+    /// Run a relay for operators who have no public address.
     ///
     /// A relay forwards encrypted traffic. It can't read that traffic, but it sees which nodes talk to each other. It
     /// needs no key share and no Ethereum client.
@@ -80,6 +131,12 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
     match command {
         Command::Create(arguments) => lobby::invite(&arguments),
         Command::Join(arguments) => lobby::join(&arguments),
+        Command::Continue(arguments) => resume::run(&arguments),
+        Command::Reopen(arguments) => reopen::run(&arguments),
+        Command::Cancel(arguments) => cancel::run(&arguments),
+        Command::AddOperator(arguments) => operators::add(&arguments),
+        Command::RemoveOperator(arguments) => operators::remove(&arguments),
+        Command::ReplaceOperator(arguments) => operators::replace(&arguments),
         Command::Plan(arguments) => plan::run(&arguments),
         Command::Committee(arguments) => committee::run(&arguments),
         Command::Files(command) => files::run(command),

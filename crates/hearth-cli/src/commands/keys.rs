@@ -2,24 +2,28 @@
 
 pub(crate) mod combine;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use anyhow::ensure;
 use clap::{Args, Subcommand};
+use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::keys::{
     ConfirmClientRequest, ConfirmLostShareRequest, DestroyOldSharesReply, DestroyOldSharesRequest,
     KeyGeneration, KeySwitch, KeysReply, KeysRequest, OldKeyShare, OperatorKeyFacts,
 };
 use hearth_api::view::NodeState;
+use hearth_types::ClusterId;
 
-use crate::commands::cluster::key_change;
-use crate::commands::cluster::key_change::Change;
+use crate::commands::cluster::cancel::cancel_change;
+use crate::commands::cluster::key_change::{self, Change};
 use crate::node::which::ClusterArguments;
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::{moment, now_ms};
 
 /// Options of `hearth keys`.
 #[derive(Args)]
@@ -35,133 +39,220 @@ pub(crate) struct Arguments {
 /// Subcommands of `hearth keys`. Without one, the command shows where the key shares are.
 #[derive(Subcommand)]
 enum Command {
-    /// Replace an operator by a new one. The operator that leaves takes no part.
+    /// Create new key shares for the same operators.
+    ///
+    /// Do this if a key share may have been stolen. The cluster keeps signing, and every operator has to take part.
+    Renew {
+        #[command(flatten)]
+        options: key_change::Options,
+    },
+    /// Destroy your old key shares after a change.
+    ///
+    /// This also deletes their passwords, and the backups of them that Hearth finds.
+    DestroyOld {
+        /// Don't ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Confirm that your validator client has no old key shares.
+    ///
+    /// If you use an external validator client, the cluster waits for this before it switches to new key shares.
+    ClientCleared,
+    /// Confirm that an operator's old key share is lost forever.
+    ///
+    /// The new key shares then stop waiting for that operator. If the old one ever signs again, the validators can be
+    /// slashed.
+    Lost {
+        /// Number of the operator.
+        operator: u8,
+        /// Don't ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Rebuild full validator keys from the operators' key shares.
+    ///
+    /// This needs the directories of at least a threshold of the operators, and no running node. Anyone with the full
+    /// keys can sign alone, so stop the whole cluster before you use them.
+    #[command(
+        after_help = "Example:\n  hearth keys combine --cluster-dir operators --output-dir validator_keys"
+    )]
+    Combine {
+        #[command(flatten)]
+        arguments: combine::Arguments,
+        #[command(flatten)]
+        inherited: InheritedOptions,
+    },
+    /// Replace an operator with a new one.
+    #[command(hide = true)]
     Replace {
-        /// Number of the operator that leaves.
+        /// Number of the operator who leaves.
         operator: u8,
         #[command(flatten)]
         options: key_change::Options,
     },
-    /// Remove operators. They take no part.
+    /// Remove operators from your cluster.
+    #[command(hide = true)]
     Remove {
-        /// Numbers of the operators that leave.
+        /// Numbers of the operators who leave.
         #[arg(required = true)]
         operators: Vec<u8>,
         #[command(flatten)]
         options: key_change::Options,
     },
-    /// Add an operator.
+    /// Add an operator to your cluster.
+    #[command(hide = true)]
     Add {
         #[command(flatten)]
         options: key_change::Options,
     },
-    /// Create new key shares for the same operators.
-    Renew {
-        #[command(flatten)]
-        options: key_change::Options,
-    },
-    /// Accept an invitation to a change of a cluster.
+    /// Accept an invitation to change a cluster.
+    #[command(hide = true)]
     Accept {
         /// The link, in quotes.
         link: String,
         #[command(flatten)]
         options: key_change::Options,
     },
-    /// Continue with a change that you have planned or accepted.
+    /// Continue with a change that you've planned or accepted.
+    #[command(hide = true)]
     Continue {
         #[command(flatten)]
         options: key_change::Options,
     },
-    /// Cancel a change before its key ceremony ends. The cluster continues with the old key shares.
+    /// Cancel a change before its key ceremony ends.
+    #[command(hide = true)]
     Cancel {
-        /// Do not ask for confirmation.
-        #[arg(long)]
-        yes: bool,
-    },
-    /// Confirm that your validator client has no old key shares. The new ones wait for that.
-    ClientCleared,
-    /// Confirm that the old key share of another operator is lost forever. The new ones do not wait for it.
-    Lost {
-        /// Number of the operator.
-        operator: u8,
-        /// Do not ask for confirmation.
-        #[arg(long)]
-        yes: bool,
-    },
-    /// Destroy your replaced key shares, with their passwords and the backups that Hearth finds.
-    DestroyOld {
-        /// Do not ask for confirmation.
+        /// Don't ask for confirmation.
         #[arg(long)]
         yes: bool,
     },
 }
 
+/// Shadows the global options of `hearth keys`, which keeps them out of the help of a subcommand without a node.
+#[derive(Args)]
+struct InheritedOptions {
+    #[arg(long, hide = true)]
+    data_dir: Option<PathBuf>,
+    #[arg(long, hide = true)]
+    json: bool,
+    #[arg(long, hide = true)]
+    cluster: Option<String>,
+}
+
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let json = arguments.node.json;
+    let Some(command) = &arguments.command else {
+        return with_node(arguments, async |node, cluster| show(node, cluster, json).await);
+    };
+
+    let plan_change = |leaving: &[u8], joins, options| {
+        with_node(arguments, async |node, cluster| {
+            key_change::run(node, Change::Plan { cluster, leaving: leaving.to_vec(), joins }, options, json)
+                .await
+        })
+    };
+    match command {
+        Command::Renew { options } => plan_change(&[], false, options),
+        Command::DestroyOld { yes } => {
+            with_node(arguments, async |node, cluster| destroy_old(node, cluster, *yes, json).await)
+        }
+        Command::ClientCleared => with_node(arguments, async |node, cluster| {
+            print_keys(&node.confirm_client(ConfirmClientRequest { cluster }).await?, json);
+            Ok(ExitCode::SUCCESS)
+        }),
+        Command::Lost { operator, yes } => {
+            with_node(arguments, async |node, cluster| confirm_lost(node, cluster, *operator, *yes, json).await)
+        }
+        Command::Combine { arguments, inherited } => {
+            // Ignoring a directory would combine the key shares of another one.
+            ensure!(
+                inherited.data_dir.is_none() && inherited.cluster.is_none(),
+                "Combining key shares doesn't use a node. Name the operators' directories with --cluster-dir DIR."
+            );
+            ensure!(!inherited.json, "This command has no JSON output. Leave out --json.");
+            combine::run(arguments)
+        }
+        Command::Replace { operator, options } => plan_change(&[*operator], true, options),
+        Command::Remove { operators, options } => plan_change(operators, false, options),
+        Command::Add { options } => plan_change(&[], true, options),
+        Command::Accept { link, options } => with_node(arguments, async |node, _| {
+            key_change::run(node, Change::Accept(link.clone()), options, json).await
+        }),
+        Command::Continue { options: _ } => {
+            with_node(arguments, async |node, _| key_change::follow_current(node, json).await)
+        }
+        Command::Cancel { yes } => with_node(arguments, async |node, _| cancel_change(node, *yes, json).await),
+    }
+}
+
+/// Connects to the node, and runs an action for the cluster that the options name.
+fn with_node(
+    arguments: &Arguments,
+    action: impl AsyncFnOnce(&mut Client, Option<ClusterId>) -> anyhow::Result<ExitCode>,
+) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
         let cluster = arguments.which.of(&mut node).await?;
-        let json = arguments.node.json;
-        let plan = |leaving: &[u8], joins| Change::Plan { cluster, leaving: leaving.to_vec(), joins };
-        let (change, options) = match &arguments.command {
-            None => {
-                // Requested first, because the node may open its clusters between the two replies.
-                let state = node.status(StatusRequest {}).await?.node.state;
-                let keys = node.keys(KeysRequest { cluster }).await?;
-                if json {
-                    print_json(&keys)
-                } else {
-                    output::line(starting_text(&keys, &state).unwrap_or_else(|| text(&keys, now_ms())))
-                }
-                return Ok(ExitCode::SUCCESS);
-            }
-            Some(Command::Cancel { yes }) => return key_change::cancel(&mut node, *yes, json).await,
-            Some(Command::ClientCleared) => {
-                let keys = node.confirm_client(ConfirmClientRequest { cluster }).await?;
-                if json {
-                    print_json(&keys)
-                } else {
-                    output::line(text(&keys, now_ms()))
-                }
-                return Ok(ExitCode::SUCCESS);
-            }
-            Some(Command::Lost { operator, yes }) => {
-                if !yes && !agreed(&lost_question(*operator), "lost") {
-                    output::stderr_line("Nothing has changed.");
-                    return Ok(ExitCode::FAILURE);
-                }
-                let request = ConfirmLostShareRequest { cluster, operator: *operator, confirmed: true };
-                let keys = node.confirm_lost_share(request).await?;
-                if json {
-                    print_json(&keys)
-                } else {
-                    output::line(text(&keys, now_ms()))
-                }
-                return Ok(ExitCode::SUCCESS);
-            }
-            Some(Command::DestroyOld { yes }) => {
-                let question = "Destroy your old key shares? It cannot be undone. Type destroy to continue:";
-                if !yes && !agreed(question, "destroy") {
-                    output::stderr_line("Nothing has changed.");
-                    return Ok(ExitCode::FAILURE);
-                }
-                let request = DestroyOldSharesRequest { cluster, confirmed: true };
-                let reply = node.destroy_old_shares(request).await?;
-                if json {
-                    print_json(&reply)
-                } else {
-                    output::line(destroyed_text(&reply))
-                }
-                return Ok(ExitCode::SUCCESS);
-            }
-            Some(Command::Replace { operator, options }) => (plan(&[*operator], true), options),
-            Some(Command::Remove { operators, options }) => (plan(operators, false), options),
-            Some(Command::Add { options }) => (plan(&[], true), options),
-            Some(Command::Renew { options }) => (plan(&[], false), options),
-            Some(Command::Accept { link, options }) => (Change::Accept(link.clone()), options),
-            Some(Command::Continue { options }) => (Change::Continue, options),
-        };
-        key_change::run(&mut node, change, options, json).await
+        action(&mut node, cluster).await
     })
+}
+
+async fn show(node: &mut Client, cluster: Option<ClusterId>, json: bool) -> anyhow::Result<ExitCode> {
+    // Requested first, because the node may open its clusters between the two replies.
+    let state = node.status(StatusRequest {}).await?.node.state;
+    let keys = node.keys(KeysRequest { cluster }).await?;
+
+    match starting_text(&keys, &state) {
+        Some(starting) if !json => output::line(starting),
+        _ => print_keys(&keys, json),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn confirm_lost(
+    node: &mut Client,
+    cluster: Option<ClusterId>,
+    operator: u8,
+    yes: bool,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
+    if !yes && !agreed(&lost_question(operator), "lost") {
+        output::stderr_line("Nothing has changed.");
+        return Ok(ExitCode::FAILURE);
+    }
+
+    let request = ConfirmLostShareRequest { cluster, operator, confirmed: true };
+    print_keys(&node.confirm_lost_share(request).await?, json);
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn destroy_old(
+    node: &mut Client,
+    cluster: Option<ClusterId>,
+    yes: bool,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
+    let question = "Destroy your old key shares? This can't be undone. Type destroy to continue:";
+    if !yes && !agreed(question, "destroy") {
+        output::stderr_line("Nothing has changed.");
+        return Ok(ExitCode::FAILURE);
+    }
+
+    let reply = node.destroy_old_shares(DestroyOldSharesRequest { cluster, confirmed: true }).await?;
+    if json {
+        print_json(&reply);
+    } else {
+        output::line(destroyed_text(&reply));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print_keys(keys: &KeysReply, json: bool) {
+    if json {
+        print_json(keys);
+    } else {
+        output::line(text(keys, now_ms()));
+    }
 }
 
 /// Replaces the list while the node opens its clusters, because it does not know their key shares yet.
@@ -277,7 +368,7 @@ fn numbers(operators: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use hearth_api::keys::KeyShare;
-    use hearth_types::{ClusterId, ValidatorPubkey};
+    use hearth_types::ValidatorPubkey;
 
     use super::*;
 

@@ -314,7 +314,7 @@ async fn execute(
     match order {
         LobbyOrder::Show(_) => Ok(()),
         LobbyOrder::Plan(request, keystores, _checked) => {
-            free(current)?;
+            make_room(current).await?;
             let networks = resources.settings.in_effect().networks();
             let terms = input::terms(&request, &networks)?;
             if let Some(weak) = weak(&terms, &networks) {
@@ -330,15 +330,15 @@ async fn execute(
         }
         LobbyOrder::Keys(keys) => current.as_mut().map_or(Ok(()), |lobby| lobby.offer_keys(&keys)),
         LobbyOrder::Change(request, names) => {
-            free(current)?;
+            make_room(current).await?;
             follow(current, Lobby::plan_change(resources, &request, &names).await?).await
         }
         LobbyOrder::Take(request, _checked) => {
-            free(current)?;
+            make_room(current).await?;
             follow(current, accept(resources, request).await?).await
         }
         LobbyOrder::Prepare(seat) => {
-            free(current)?;
+            make_room(current).await?;
             follow(current, Lobby::prepare(resources, &seat).await?).await
         }
         LobbyOrder::Save(SaveInviteRequest { seat, path }) => {
@@ -414,10 +414,10 @@ fn weak(terms: &ClusterTerms, networks: &Networks) -> Option<String> {
     Some(weak.trim_end_matches('.').to_owned())
 }
 
-/// Replaces the current lobby. A formed cluster is no longer shown.
+/// Replaces the current lobby. A formed cluster is no longer shown, and a failed attempt to join is removed.
 async fn follow(current: &mut Option<Lobby>, next: Lobby) -> Result<(), UiError> {
     match current.replace(next) {
-        Some(formed) => formed.give_up().await,
+        Some(previous) => previous.give_up().await,
         None => Ok(()),
     }
 }
@@ -457,7 +457,7 @@ async fn leave(current: &mut Option<Lobby>, request: &LeaveFormingRequest) -> Re
         lobby.stop_ceremony();
         return Ok(());
     }
-    if !lobby.is_formed() {
+    if !lobby.is_formed() && !lobby.is_failed_attempt() {
         require(request.confirmed, Refusal::LeaveUnconfirmed)?;
     }
     if let Some(lobby) = current.take() {
@@ -470,9 +470,13 @@ fn there(current: &mut Option<Lobby>) -> Result<&mut Lobby, UiError> {
     current.as_mut().ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("forming.none")))
 }
 
-/// Fails if another cluster is being formed.
-fn free(current: &Option<Lobby>) -> Result<(), UiError> {
+/// Prepares for the next lobby. Fails if another cluster is being formed.
+async fn make_room(current: &mut Option<Lobby>) -> Result<(), UiError> {
     match current {
+        Some(lobby) if lobby.is_failed_attempt() => {
+            lobby.release_network().await;
+            Ok(())
+        }
         Some(lobby) if !lobby.is_formed() => Err(UiError {
             remedy: text!("forming.finishFirst"),
             ..UiError::because(ErrorCode::NotReady, text!("forming.other"))

@@ -8,8 +8,8 @@ use hearth_api::error::UiError;
 use jiff::{ToSpan, Zoned};
 
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Options of `hearth cluster away`.
 #[derive(Args)]

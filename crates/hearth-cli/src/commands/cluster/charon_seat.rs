@@ -10,9 +10,11 @@ use hearth_api::forks::GLOAS_EPOCHS;
 use hearth_api::forming::{AssignSeatRequest, Forming, FormingRequest};
 use hearth_cluster::DEFINITION;
 
+use super::key_change::text::Block;
+use crate::commands::doctor::reach;
 use crate::node::NodeArguments;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Options for the seat of such an operator.
 #[derive(Args)]
@@ -62,32 +64,32 @@ impl CharonArguments {
         if node.json {
             print_json(chosen);
         } else if chosen.named {
-            messages(&forming).into_iter().for_each(output::line);
-            output::line(format!("Seat {seat} is assigned. To continue: {}", node.command("hearth cluster create")));
+            messages(&forming).iter().for_each(Block::print);
+            output::line(format!("Seat {seat} is assigned. To go on: hearth cluster continue"));
         } else {
             output::stderr_line("Send this message:\n");
-            output::line(chosen.charon_message.as_deref().map(plain_lines).unwrap_or_default());
+            output::verbatim(chosen.charon_message.as_deref().map(plain_lines).unwrap_or_default());
             let assign = format!(
                 "hearth cluster create --charon {seat} --enr ENR --operator-name NAME --charon-version VERSION"
             );
-            output::stderr_line(format!("\nThen enter the answer: {}", node.command(&assign)));
+            output::stderr_line(format!("\nThen enter their answer: {assign}"));
         }
         Ok(ExitCode::SUCCESS)
     }
 }
 
 /// Messages that accompany the definition, once all seats are taken.
-pub(crate) fn messages(forming: &Forming) -> Vec<String> {
+pub(crate) fn messages(forming: &Forming) -> Vec<Block> {
     let file = output::argument(&Path::new(&forming.folder).join(DEFINITION));
     let mut messages = Vec::new();
     for seat in forming.seats.iter().filter(|seat| seat.named) {
         let Some(message) = &seat.charon_message else { continue };
         let name = output::plain(&seat.nickname);
-        messages
-            .push(format!("\nSend {name} the file {file} with this message:\n\n{}\n", plain_lines(message)));
+        let text = format!("\nSend {name} the file {file} with this message:\n\n{}\n", plain_lines(message));
+        messages.push(Block::Verbatim(text));
     }
     if !messages.is_empty() && forming.reach.needs_relay {
-        messages.push(crate::commands::doctor::reach::text(Some(&forming.reach)));
+        messages.push(Block::Own(reach::text(Some(&forming.reach))));
     }
     messages
 }

@@ -10,11 +10,11 @@ use hearth_api::charter::{
 };
 
 use crate::node::which::{ClusterArguments, Names};
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::{moment, now_ms};
 
 const SIGNED_BY: &str = "Signed by";
 

@@ -15,21 +15,20 @@ use hearth_api::client::Client;
 use hearth_api::committee::{Committee, CommitteeAction, CommitteeReply, CommitteeRequest};
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_api::wallet::WalletResult;
-use hearth_types::Network;
 
 use crate::commands::ssv::input::confirmed;
-use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::given::path;
+use crate::node::{NodeArguments, asking};
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 use crate::wallet::WalletArguments;
 
 /// Time between two requests while the node works.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-const NO_PLAN: &str =
-    "This node has no plan with professionals. To make one: hearth cluster plan me friend professional professional";
+const NO_PLAN: &str = "This node has no plan with professionals. To make one: \
+    hearth cluster plan me friend professional professional";
 
 /// Options of `hearth cluster committee`.
 #[derive(Args)]
@@ -95,6 +94,7 @@ enum Command {
         folder: PathBuf,
     },
     /// Take a seat back from a friend, and get a new link for it.
+    #[command(hide = true)]
     Reopen {
         /// Number of the seat.
         seat: u8,
@@ -103,6 +103,7 @@ enum Command {
         yes: bool,
     },
     /// End the plan, or leave it. Keys and registrations stay.
+    #[command(hide = true)]
     Cancel {
         /// Do not ask for a confirmation.
         #[arg(long)]
@@ -123,7 +124,6 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
             Command::Words { words } => compare(committee, words)?,
             Command::Account { address } => CommitteeRequest::SetAccount { account: address.clone() },
             Command::Send { days, yes, wallet } => {
-                check_real(committee)?;
                 return send(&mut client, *days, *yes, wallet, node).await;
             }
             Command::Choose(choice) => choice.request(&mut client, committee).await?,
@@ -131,10 +131,7 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
             Command::Backup { folder } => {
                 CommitteeRequest::Backup { folder: std::path::absolute(folder)?.display().to_string() }
             }
-            Command::Reopen { seat, yes } => {
-                confirm_new_keys(committee, *yes)?;
-                CommitteeRequest::Reopen { seat: *seat }
-            }
+            Command::Reopen { seat, yes } => reopen(committee, *seat, *yes)?,
             Command::Cancel { yes } => return cancel(&mut client, committee, *yes, node.json).await,
         };
         show(&client.committee(request).await?, node);
@@ -151,7 +148,7 @@ pub(crate) async fn unfinished(client: &mut Client) -> Option<Committee> {
 pub(crate) fn show(reply: &CommitteeReply, node: &NodeArguments) {
     match &reply.committee {
         _ if node.json => print_json(&reply.committee),
-        Some(committee) => output::line(text::checklist(committee, |command| node.command(command))),
+        Some(committee) => output::line(text::checklist(committee)),
         None => output::line(NO_PLAN),
     }
 }
@@ -178,8 +175,14 @@ fn compare(committee: &Committee, heard: &[String]) -> anyhow::Result<CommitteeR
         }
     }
     bail!(
-        "the words are not confirmed. If they differ, the owner makes a new link: hearth cluster committee reopen SEAT"
+        "The words aren't confirmed. If they differ, the owner needs to send a new link: hearth cluster reopen SEAT"
     )
+}
+
+/// Request for a new link to a friend's seat.
+pub(super) fn reopen(committee: &Committee, seat: u8, yes: bool) -> anyhow::Result<CommitteeRequest> {
+    confirm_new_keys(committee, yes)?;
+    Ok(CommitteeRequest::Reopen { seat })
 }
 
 /// Asks before a change of the operators that drops existing keys from the plan.
@@ -190,15 +193,6 @@ fn confirm_new_keys(committee: &Committee, yes: bool) -> anyhow::Result<()> {
         );
         ensure!(yes || agreed("Drop the earlier keys? Type yes to continue:", "yes"), "the operators stay");
     }
-    Ok(())
-}
-
-/// Only the rehearsal itself can use its wallet.
-fn check_real(committee: &Committee) -> anyhow::Result<()> {
-    ensure!(
-        committee.terms.network != Network::practice().name,
-        "a rehearsal pays with its practice wallet. In the terminal of the rehearsal, type: send"
-    );
     Ok(())
 }
 
@@ -227,10 +221,9 @@ async fn send(
     if wallet.hand_over(&transaction, node.json).await? == WalletResult::NotSent {
         return Ok(ExitCode::FAILURE);
     }
-    let next = node.command("hearth cluster committee");
-    output::stderr_line(format!(
-        "\nSend it only once. The next step appears within three minutes of its block: {next}"
-    ));
+    output::stderr_line(
+        "\nSend it only once. The next step appears within three minutes of its block: hearth cluster committee",
+    );
     Ok(ExitCode::SUCCESS)
 }
 
@@ -242,7 +235,7 @@ async fn begin(
 ) -> anyhow::Result<ExitCode> {
     let operators: Option<Vec<_>> = committee.seats.iter().map(|seat| seat.operator.clone()).collect();
     let (Some(CommitteeAction::Begin), Some(operators)) = (&committee.due, operators) else {
-        bail!("the key ceremony is not due. For the next step: {}", node.command("hearth cluster committee"));
+        bail!("It isn't time for the key ceremony. For the next step: hearth cluster committee");
     };
     output::stderr_line(text::summary(committee));
     output::stderr_line(
@@ -282,14 +275,13 @@ pub(crate) async fn cancel(
     if json {
         print_json(&reply.committee);
     } else {
-        output::line("The plan is removed. Keys and registrations stay.");
+        output::line("Committee plan canceled. Any keys and registrations are kept.");
     }
     Ok(ExitCode::SUCCESS)
 }
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser as _;
     use serde_json::{from_value, json};
 
     use super::*;
@@ -303,14 +295,6 @@ mod tests {
             keyshares: Some("/a.json".into()),
             ..Committee::default()
         }
-    }
-
-    #[test]
-    fn sending_in_a_rehearsal_says_what_to_type_instead() {
-        let mut committee = committee("Maya");
-        check_real(&committee).unwrap();
-        committee.terms.network = "practice".into();
-        assert!(check_real(&committee).unwrap_err().to_string().ends_with("type: send"));
     }
 
     #[test]
@@ -332,11 +316,11 @@ mod tests {
                        admit_owner choose begin backup register set_fee_recipient deposit";
         for due in actions.split(' ').map(|action| from_value(json!(action)).unwrap()).chain([None]) {
             let committee = Committee { due, ..committee("Maya\u{1b}[2J\nNext: rm") };
-            let shown = text::checklist(&committee, |command| format!("{command} --data-dir d"));
+            let shown = text::checklist(&committee);
             assert!(!shown.contains('\u{1b}') && !shown.contains("\nNext: rm"), "{shown}");
 
             let command = shown.lines().last().unwrap().split_whitespace();
-            assert!(crate::Cli::try_parse_from(command).is_ok(), "{shown}");
+            assert!(crate::commands::tree().try_get_matches_from(command).is_ok(), "{shown}");
         }
     }
 }

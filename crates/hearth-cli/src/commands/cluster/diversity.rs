@@ -15,8 +15,8 @@ use serde::Serialize;
 
 use crate::node::which::{ClusterArguments, operator_position};
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Options of `hearth cluster diversity`.
 #[derive(Args)]

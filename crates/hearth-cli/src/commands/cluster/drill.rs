@@ -7,11 +7,11 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::diversity::WhatIfRequest;
 use hearth_api::selection::unknown_cluster;
 
+use super::live_drill;
 use crate::node::which::{ClusterArguments, operator_position};
 use crate::node::{NodeArguments, asking};
-use super::live_drill;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Subcommands of `hearth cluster drill`.
 #[derive(Subcommand)]

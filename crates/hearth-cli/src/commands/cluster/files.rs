@@ -1,4 +1,4 @@
-//! `hearth cluster …`.
+//! `hearth cluster show` and `hearth cluster verify`.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -19,20 +19,27 @@ use crate::verify_options::VerifyArguments;
 /// Subcommands of `hearth cluster`.
 #[derive(Subcommand)]
 pub(crate) enum Command {
-    /// Verify every hash, signature, key share and deposit of a cluster definition or cluster lock.
+    /// Show a cluster's operators, threshold and validators.
     ///
-    /// For a data folder, this shows its operator and also verifies the deposit files.
-    Verify(FileArguments),
-    /// Show operators, threshold, validators, addresses, hashes and matching words, without verifying them.
+    /// This also shows its addresses, hashes and matching words. It reads the cluster's files without verifying them,
+    /// and needs no running node.
     Show(ShowArguments),
+    /// Verify a cluster lock or a cluster definition.
+    ///
+    /// This checks every hash, signature, key share and deposit. For a data directory, it also shows which operator
+    /// it belongs to, and verifies the deposit files.
+    Verify(FileArguments),
 }
 
 /// Options of `hearth cluster verify`.
 #[derive(Args)]
 pub(crate) struct FileArguments {
-    /// The file cluster-definition.json or cluster-lock.json, or a data folder. Default: hearth, or that of the app if there is none here
+    /// The file cluster-definition.json or cluster-lock.json, or a directory with one. Default: your node's cluster
     #[arg(value_parser = path())]
     file: Option<PathBuf>,
+    /// Your node's data directory, which is used if you don't name a file.
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
     #[command(flatten)]
     verify_options: VerifyArguments,
 }
@@ -51,7 +58,7 @@ impl FileArguments {
     /// The file, the folder of a cluster, or the plan in a folder that has no cluster yet. `action`: name of the
     /// subcommand.
     fn chosen(&self, action: &str) -> anyhow::Result<PathBuf> {
-        let given = self.file.clone().unwrap_or_else(|| data_folder(None));
+        let given = self.file.clone().unwrap_or_else(|| data_folder(self.data_dir.as_deref()));
         if !given.is_dir() {
             return Ok(given);
         }
@@ -103,7 +110,11 @@ fn show_file(arguments: &FileArguments, json: bool) -> anyhow::Result<ExitCode> 
     let file = arguments.chosen("show")?;
     let path = if file.is_dir() { file.join(LOCK) } else { file };
     let facts = show(&path, &arguments.verify_options.for_foreign(folder_of(&path)))?;
-    output::line(if json { serde_json::to_string_pretty(&facts)? } else { text(&facts) });
+    if json {
+        output::verbatim(serde_json::to_string_pretty(&facts)?);
+    } else {
+        output::line(text(&facts));
+    }
     Ok(ExitCode::SUCCESS)
 }
 

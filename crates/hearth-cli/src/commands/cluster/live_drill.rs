@@ -10,10 +10,10 @@ use hearth_api::error::UiError;
 use hearth_types::ClusterId;
 
 use crate::node::which::ClusterArguments;
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::{moment, now_ms};
 
 /// Subcommands for live drills.
 #[derive(Subcommand)]

@@ -1,4 +1,4 @@
-//! `hearth cluster create` and `hearth cluster join`: form a cluster by links, as the window does.
+//! `hearth cluster create` and `hearth cluster join`: form a cluster by links, as the app does.
 
 mod shared;
 
@@ -11,32 +11,28 @@ use hearth_api::checks::{Grade, Measured};
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::committee::CommitteeRequest;
-use hearth_api::error::UiError;
 use hearth_api::forming::{
-    FormingRequest, FormingStage, InviteReply, LeaveFormingRequest, OwnSeat, PlanClusterRequest,
-    ReadChangeRequest, ReadInviteRequest, SetDefinitionRequest,
+    FormingStage, InviteReply, OwnSeat, PlanClusterRequest, ReadChangeRequest, ReadInviteRequest,
+    SetDefinitionRequest,
 };
 use hearth_api::view::NodeView;
 use shared::{SharedArguments, own_wallet};
 
 use super::charon_seat::CharonArguments;
-use super::key_change;
-use super::key_change::{Change, Options};
-use super::old_client::NEVER_AGAIN;
+use super::key_change::{self, Change, Options};
 use super::split::SplitArguments;
+use super::{cancel, committee, setup};
 use crate::commands::validator::stake::address::mention;
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use super::committee;
-use crate::output::print_json;
 use crate::output;
 use crate::plan_text::{lido_of, plan_text};
+use crate::prompt::agreed;
 
 /// Options of `hearth cluster create`.
 #[derive(Args)]
 #[command(group = ArgGroup::new("withdrawal").multiple(true))]
 pub(crate) struct InviteArguments {
-    /// Name of the new cluster. Without it, the command continues with the one that you have planned.
+    /// Name of the new cluster. Without it, this continues with the one you've planned.
     #[arg(requires_all = ["network", "withdrawal"])]
     cluster: Option<String>,
     /// Network, such as hoodi or mainnet.
@@ -45,7 +41,7 @@ pub(crate) struct InviteArguments {
     /// Address that gets the stake and all rewards. It can never change. Default for a split: that of the validators
     #[arg(long, value_name = "ADDRESS", requires = "cluster", group = "withdrawal")]
     withdrawal_address: Option<String>,
-    /// Address that gets the fees of blocks. Default: the withdrawal address, or the one that Lido requires
+    /// Address that gets the block fees. Default: the withdrawal address, or the one that Lido requires
     #[arg(long, value_name = "ADDRESS", requires = "cluster")]
     fee_recipient: Option<String>,
     /// Number of operators, including you. Default: 4, or one for each member of a shared stake
@@ -58,8 +54,11 @@ pub(crate) struct InviteArguments {
     #[arg(long, requires = "cluster")]
     compounding: bool,
     /// Cancel the planned cluster. Its invitations become invalid.
-    #[arg(long, conflicts_with = "cluster")]
+    #[arg(long, hide = true, conflicts_with = "cluster")]
     cancel: bool,
+    /// Don't ask before --cancel stops a key ceremony.
+    #[arg(long, hide = true, requires = "cancel", conflicts_with = "cluster")]
+    yes: bool,
     #[command(flatten)]
     shared: SharedArguments,
     #[command(flatten)]
@@ -75,26 +74,26 @@ pub(crate) struct InviteArguments {
 /// Options of `hearth cluster join`.
 #[derive(Args)]
 pub(crate) struct JoinArguments {
-    /// The invitation in quotes, or the whole message. Without it, the command continues with your seat, or answers
-    /// the request of an operator to change your cluster.
+    /// The invitation link in quotes, or the whole message. Leave it out to review a change that another operator of
+    /// your cluster has proposed.
     link: Option<String>,
-    /// Number of the operator whose request you answer, if there are several.
+    /// Number of the operator whose proposal you want to review, if there are several.
     #[arg(long, value_name = "NUMBER", conflicts_with = "link")]
     from: Option<u8>,
-    /// Take or give up the seat without the question. You still have to compare the words.
+    /// Take the seat without asking. You still have to compare the words.
     #[arg(long)]
     yes: bool,
     /// Your own wallet, if the invitation shares a stake. Default: the command asks, also with --yes
     ///
     /// Copy the address from your wallet, never from the invitation. The node takes the seat only if the plan has
-    /// exactly this wallet, because your part is paid to it.
+    /// exactly this wallet, because your share is paid to it.
     #[arg(long, value_name = "ADDRESS", requires = "link")]
     wallet: Option<String>,
-    /// File or https address of the cluster definition, if the node has made its record and waits for one.
+    /// File or https address of the cluster definition, if your node is waiting for one.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["link", "leave"])]
     definition: Option<String>,
     /// Give up your seat.
-    #[arg(long, conflicts_with = "link")]
+    #[arg(long, hide = true, conflicts_with = "link")]
     leave: bool,
     #[command(flatten)]
     options: Options,
@@ -107,23 +106,18 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect_for_setup().await?;
         if arguments.cancel {
-            if node.forming(FormingRequest::default()).await?.forming.is_some_and(|it| it.change.is_some()) {
-                bail!("this node takes part in a change of a cluster. To cancel that: hearth cluster cancel");
-            }
-            return leave(&mut node, arguments.node.json, false).await;
-        }
-        let (Some(name), Some(network)) = (cluster, network) else {
-            if !is_forming(&mut node).await? {
+            if setup::lobby(&mut node).await?.is_some_and(|forming| forming.change.is_some()) {
                 bail!(
-                    "no cluster is planned. To plan one: hearth cluster create NAME --network hoodi --withdrawal-address 0x…"
+                    "Your node is taking part in a change to a cluster. To cancel that: hearth cluster cancel"
                 );
             }
-            if let Some(seat) = arguments.charon.charon {
-                return arguments.charon.run(seat, &mut node, &arguments.node).await;
-            }
-            arguments.split.open(&mut node).await?;
-            return key_change::run(&mut node, Change::Continue, options, arguments.node.json).await;
+            return cancel::leave_lobby(&mut node, arguments.yes, arguments.node.json).await;
+        }
+        let (Some(name), Some(network)) = (cluster, network) else {
+            return continue_planned(&mut node, arguments).await;
         };
+
+        setup::require_no_lobby(&mut node).await?;
         unmet_requirements(&node.status(StatusRequest {}).await?, network)
             .into_iter()
             .for_each(output::stderr_line);
@@ -172,107 +166,113 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
     })
 }
 
+/// Goes on with the cluster that an earlier command has planned.
+async fn continue_planned(node: &mut Client, arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
+    if setup::unfinished_lobby(node).await?.is_none() {
+        bail!(
+            "A new cluster needs a name, a network and a withdrawal address:\n  \
+             hearth cluster create NAME --network hoodi --withdrawal-address ADDRESS"
+        );
+    }
+    if let Some(seat) = arguments.charon.charon {
+        return arguments.charon.run(seat, node, &arguments.node).await;
+    }
+
+    arguments.split.open(node).await?;
+    key_change::follow_current(node, arguments.node.json).await
+}
+
 fn default_fee_recipient(withdrawal_address: &str) -> &str {
     lido_of(withdrawal_address).map_or(withdrawal_address, |lido| lido.fee_recipient)
 }
 
 pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
-    let options = &arguments.options;
     let json = arguments.node.json;
     asking(async {
         let mut node = arguments.node.connect_for_setup().await?;
-        let is_forming = is_forming(&mut node).await?;
-        let joined = committee::unfinished(&mut node).await.filter(|it| it.invited_by.is_some() && !is_forming);
+        let (forming, committee) = setup::unfinished(&mut node).await?;
+        let joined_committee = committee.filter(|committee| committee.invited_by.is_some());
         if arguments.leave {
-            return match &joined {
-                Some(joined) => committee::cancel(&mut node, joined, arguments.yes, json).await,
-                None => leave(&mut node, json, arguments.yes).await,
+            return match (&forming, &joined_committee) {
+                (None, Some(joined)) => committee::cancel(&mut node, joined, arguments.yes, json).await,
+                _ => cancel::leave_lobby(&mut node, arguments.yes, json).await,
             };
         }
+
         if let Some(source) = &arguments.definition {
             let is_url = source.contains("://");
             let source =
                 if is_url { source.clone() } else { std::path::absolute(source)?.display().to_string() };
             node.set_definition(SetDefinitionRequest { source, ..SetDefinitionRequest::default() }).await?;
         }
-        if arguments.link.is_none() && is_forming {
-            return key_change::run(&mut node, Change::Continue, options, json).await;
-        }
+
         let view = node.status(StatusRequest {}).await?;
+        if let Some(link) = &arguments.link {
+            let invite = node.read_invite(ReadInviteRequest { link: link.clone(), file: None }).await?;
+            return accept(&mut node, invite, &view, arguments).await;
+        }
+
         let is_asked = view.clusters.iter().flat_map(|cluster| &cluster.seats).any(|seat| seat.asks_change);
-        if arguments.link.is_none() && joined.is_some() && !is_asked {
+        // A new request takes the place of a refused one.
+        if forming.is_some_and(|forming| forming.stage != FormingStage::Refused || !is_asked) {
+            return key_change::follow_current(&mut node, json).await;
+        }
+        if joined_committee.is_some() && !is_asked {
             committee::show(&node.committee(CommitteeRequest::Show).await?, &arguments.node);
             return Ok(ExitCode::SUCCESS);
         }
-        let invite = if let Some(link) = &arguments.link {
-            node.read_invite(ReadInviteRequest { link: link.clone(), file: None }).await?
-        } else {
-            // A link can claim any name. The sender of a request is known by the key of their node.
-            let (request, organizer) = request(&view, arguments.from)?;
-            InviteReply { organizer, ..node.read_change(request).await? }
-        };
-        output::stderr_line(preview(&invite, &view));
-        if let Some(obstacle) = &invite.obstacle {
-            bail!("you cannot use this invitation: {}", output::plain(obstacle));
-        }
-        if invite.committee.is_some() && arguments.wallet.is_some() {
-            bail!("this invitation is for a committee, and gives your wallet no part of a stake");
-        }
-        // The Safe of a shared stake is created later, so the chain knows nothing about it.
-        if invite.plan.shared.is_none() {
-            let addresses = Vec::from_iter(invite.plan.withdrawals.iter().map(|share| share.address.as_str()));
-            mention(&arguments.node, &addresses, Some(&invite.plan.network)).await;
-        }
-        let options = &options.with_name(&mut node).await?;
-        if !arguments.yes
-            && !agreed("Do you know the organizer, and want this seat? Type yes to continue:", "yes")
-        {
-            output::stderr_line("Nothing has changed.");
-            return Ok(ExitCode::FAILURE);
-        }
-        if invite.committee.is_some() {
-            let request = CommitteeRequest::Join { link: invite.link, seat: options.seat() };
-            committee::show(&node.committee(request).await?, &arguments.node);
-            return Ok(ExitCode::SUCCESS);
-        }
-        let offers_part = invite.plan.shared.is_some() && invite.change.is_none();
-        let change = if offers_part || arguments.wallet.is_some() {
-            Change::Share { link: invite.link, wallet: own_wallet(arguments.wallet.clone())? }
-        } else {
-            Change::Accept(invite.link)
-        };
-        key_change::run(&mut node, change, options, json).await
+
+        // A link can claim any name. The sender of a request is known by the key of their node.
+        let (request, organizer) = request(&view, arguments.from)?;
+        let invite = InviteReply { organizer, ..node.read_change(request).await? };
+        accept(&mut node, invite, &view, arguments).await
     })
 }
 
-async fn is_forming(node: &mut Client) -> Result<bool, UiError> {
-    let forming = node.forming(FormingRequest::default()).await?.forming;
-    Ok(forming.is_some_and(|forming| forming.stage != FormingStage::Formed))
-}
-
-async fn leave(node: &mut Client, json: bool, yes: bool) -> anyhow::Result<ExitCode> {
-    let forming = node.forming(FormingRequest::default()).await?.forming;
-    if forming.as_ref().is_some_and(|it| it.old_history.is_some() && it.stage != FormingStage::Inviting) {
-        output::stderr_line(NEVER_AGAIN);
+/// Shows an invitation, and takes its seat once the user has confirmed it.
+async fn accept(
+    node: &mut Client,
+    invite: InviteReply,
+    view: &NodeView,
+    arguments: &JoinArguments,
+) -> anyhow::Result<ExitCode> {
+    if invite.committee.is_none() {
+        setup::require_no_lobby(node).await?;
     }
 
-    let stops_others = forming.is_some_and(|forming| forming.stage == FormingStage::Ceremony);
-    if stops_others
-        && !yes
-        && !agreed("This stops the key ceremony for all operators. Type yes to continue:", "yes")
+    output::stderr_line(preview(&invite, view));
+    if let Some(obstacle) = &invite.obstacle {
+        bail!("You can't use this invitation: {}", output::plain(obstacle));
+    }
+    if invite.committee.is_some() && arguments.wallet.is_some() {
+        bail!("This invitation is for a committee, not a shared stake. Leave out --wallet.");
+    }
+    // The Safe of a shared stake is created later, so the chain knows nothing about it.
+    if invite.plan.shared.is_none() {
+        let addresses = Vec::from_iter(invite.plan.withdrawals.iter().map(|share| share.address.as_str()));
+        mention(&arguments.node, &addresses, Some(&invite.plan.network)).await;
+    }
+
+    let options = &arguments.options.with_name(node).await?;
+    if !arguments.yes && !agreed("Do you know the organizer, and want this seat? Type yes to continue:", "yes")
     {
         output::stderr_line("Nothing has changed.");
         return Ok(ExitCode::FAILURE);
     }
-    let reply = node.leave_forming(LeaveFormingRequest { confirmed: true }).await?;
-    match (json, &reply.forming) {
-        (true, _) => print_json(&reply),
-        (false, Some(_)) => {
-            output::line("The key ceremony stops for all operators. To leave as well, repeat this command.")
-        }
-        (false, None) => output::line("This node forms no cluster."),
+
+    if invite.committee.is_some() {
+        let request = CommitteeRequest::Join { link: invite.link, seat: options.seat() };
+        committee::show(&node.committee(request).await.map_err(setup::explain_conflict)?, &arguments.node);
+        return Ok(ExitCode::SUCCESS);
     }
-    Ok(ExitCode::SUCCESS)
+
+    let offers_share = invite.plan.shared.is_some() && invite.change.is_none();
+    let change = if offers_share || arguments.wallet.is_some() {
+        Change::Share { link: invite.link, wallet: own_wallet(arguments.wallet.clone())? }
+    } else {
+        Change::Accept(invite.link)
+    };
+    key_change::run(node, change, options, arguments.node.json).await
 }
 
 /// The only request for a change, or that of an operator, with its sender.
@@ -288,12 +288,10 @@ fn request(view: &NodeView, from: Option<u8>) -> anyhow::Result<(ReadChangeReque
     }
     if requests.len() > 1 {
         let senders = requests.into_iter().map(|(_, sender)| sender).collect::<Vec<_>>().join(", ");
-        bail!(
-            "several operators ask for a change: {senders}. Choose one with --from NUMBER, or ask for a link"
-        );
+        bail!("Several operators have proposed a change: {senders}. Choose one with --from NUMBER.");
     }
     let Some(request) = requests.pop() else {
-        bail!("no operator waits for you. With an invitation: hearth cluster join 'hearth://join/…'")
+        bail!("You need an invitation. Ask the organizer for a link, and run: hearth cluster join 'LINK'")
     };
     Ok(request)
 }

@@ -9,9 +9,9 @@ use hearth_api::split::{KeysToRemove, SplitValidator};
 use hearth_types::typed::items;
 use hearth_types::{ValidatorIndex, ValidatorPubkey};
 
-use crate::prompt::agreed;
 use crate::output;
 use crate::output::plain;
+use crate::prompt::agreed;
 
 const PHRASE: &str = "keys removed";
 

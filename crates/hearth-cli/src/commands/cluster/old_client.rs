@@ -8,10 +8,11 @@ use hearth_api::split::{FoundHistory, OldHistoryView};
 use hearth_home::resolve_path;
 use hearth_types::typed::bare;
 
-use crate::prompt::answer;
+use super::key_change::text::Block;
 use super::moved_keys::{confirms_removal, removal_text};
 use crate::output;
 use crate::output::plain;
+use crate::prompt::answer;
 
 /// Warning for an organizer whose key ceremony may have started.
 pub(crate) const NEVER_AGAIN: &str = "If the key ceremony fails here, your friends may still get a working cluster. \
@@ -19,7 +20,7 @@ pub(crate) const NEVER_AGAIN: &str = "If the key ceremony fails here, your frien
 
 const WITHOUT_HISTORY: &str = "none";
 const NOT_STARTED: &str =
-    "this command has not started the key ceremony. To continue, in a terminal: hearth cluster create";
+    "this command has not started the key ceremony. To continue, in a terminal: hearth cluster continue";
 
 /// Proof that the owner has removed the keys. An earlier export of the signing history would lack votes.
 pub(crate) struct KeysRemoved(());
@@ -76,14 +77,13 @@ fn with_history(typed: &str, found: Option<&FoundHistory>) -> Option<BeginCeremo
 }
 
 /// Last lines of a split. Only its organizer has a `history`.
-pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<String> {
+pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<Block> {
     let mut lines = vec![
         "\nEach of you has a share of the key. The organizer's keystore still has the full key.".to_owned(),
-        "Keep the node running. The cluster signs after two epochs without a vote, in about 20 minutes."
+        "Keep your node running. The cluster signs after two epochs without an attestation, in about 20 minutes."
             .to_owned(),
     ];
-
-    if let Some(OldHistoryView { found: _, sent, summary, warning, outdated }) = history {
+    if let Some(OldHistoryView { summary, warning, .. }) = history {
         lines.push(
             "Never give these keys to a validator client again. If it signs, the validator can be slashed."
                 .into(),
@@ -91,21 +91,38 @@ pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<String> {
         lines.push("If the old client has other validators, start it again for them.".to_owned());
         lines.extend(summary.clone());
         lines.extend(warning.iter().map(|warning| format!("Warning: {}", plain(warning))));
-
-        let import = "hearth slashing import FILE";
-        lines.push(match sent {
-            None => format!("Warning: no operator has the old signing history. Export it, and each runs: {import}"),
-            Some(_) if outdated.is_empty() => "Every operator has the old signing history.".to_owned(),
-            Some(file) => format!(
-                "Warning: an older Hearth does not receive the old signing history. Send {} to operator {}, for: {import}",
-                plain(file),
-                Vec::from_iter(outdated.iter().map(u8::to_string)).join(", ")
-            ),
-        });
     }
 
-    lines.push("Make no deposit. Next: hearth backup create FILE, hearth backup test FILE".to_owned());
-    lines
+    let mut blocks = Vec::from_iter(lines.into_iter().map(Block::Own));
+    blocks.extend(history.map(history_delivery).unwrap_or_default());
+    blocks.push(Block::Own(
+        "Make no deposit. Next, back up your key shares: hearth backup create FILE".to_owned(),
+    ));
+    blocks
+}
+
+/// Says who still has to import the old signing history.
+fn history_delivery(history: &OldHistoryView) -> Vec<Block> {
+    const IMPORT: &str = "hearth slashing import FILE";
+
+    let Some(file) = &history.sent else {
+        return vec![
+            Block::Own(format!(
+                "Warning: no operator has the old signing history. Export it, and run: {IMPORT}"
+            )),
+            Block::Verbatim(format!("Send the file to the other operators, who each run: {IMPORT}")),
+        ];
+    };
+    if history.outdated.is_empty() {
+        return vec![Block::Own("Every operator has the old signing history.".to_owned())];
+    }
+
+    vec![Block::Verbatim(format!(
+        "Warning: older versions of Hearth don't receive the old signing history.\n\
+         Send {} to operator {}, for: {IMPORT}",
+        plain(file),
+        Vec::from_iter(history.outdated.iter().map(u8::to_string)).join(", ")
+    ))]
 }
 
 #[cfg(test)]
@@ -138,7 +155,7 @@ mod tests {
             (OldHistoryView { warning: Some("It is old.".into()), ..sent.clone() }, "Warning: It is old."),
             (OldHistoryView { outdated: vec![2, 4], ..sent }, "sent.json to operator 2, 4"),
         ] {
-            assert!(next_steps(Some(&history)).concat().contains(part), "{part}");
+            assert!(next_steps(Some(&history)).iter().any(|block| block.text().contains(part)), "{part}");
         }
     }
 }

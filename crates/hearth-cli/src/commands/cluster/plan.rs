@@ -9,11 +9,11 @@ use hearth_api::seats::{SeatKind, SeatPlan, SeatProtocol};
 use hearth_ssv_owner::committee::plan_seats;
 
 use super::key_change::Options;
+use super::{committee, setup};
 use crate::commands::validator::stake::address::mention;
 use crate::node::{NodeArguments, asking};
-use super::committee;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Options of `hearth cluster plan`.
 #[derive(Args)]
@@ -79,14 +79,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             if node.json {
                 print_json(&plan);
             } else {
-                output::line(format!("{effects}\n\n{}", first_step(plan.protocol, &seats, node)));
+                output::line(format!("{effects}\n\n{}", first_step(plan.protocol, &seats)));
             }
             return Ok(ExitCode::SUCCESS);
         };
         ensure!(
             plan.protocol == SeatProtocol::Ssv,
             "these seats form a cluster, which needs a name.\n{}",
-            first_step(plan.protocol, &seats, node)
+            first_step(plan.protocol, &seats)
         );
 
         let mut client = node.connect_for_setup().await?;
@@ -102,7 +102,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             compounding: arguments.compounding,
             amount_eth: arguments.amount,
         };
-        let reply = client.committee(CommitteeRequest::Plan { terms, seat, name: None }).await?;
+        let request = CommitteeRequest::Plan { terms, seat, name: None };
+        let reply = client.committee(request).await.map_err(setup::explain_conflict)?;
         output::stderr_line(format!("{}\n{}\n", plan.cost, plan.trust));
         committee::show(&reply, node);
         Ok(ExitCode::SUCCESS)
@@ -112,24 +113,28 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 fn effects(SeatPlan { protocol, needed, cost, trust, steps }: &SeatPlan, seats: usize) -> String {
     let group = match protocol {
         SeatProtocol::Obol => "A cluster with Obol's protocol",
-        SeatProtocol::Ssv => "A committee in SSV Network",
+        SeatProtocol::Ssv => "An SSV committee",
     };
-    format!("{group}: {needed} of {seats} operators sign.\n\n{cost}\n{trust}\n\nSteps: {}", steps.join(", "))
+    format!(
+        "{group}, with a threshold of {needed} of {seats}.\n\n{cost}\n{trust}\n\nSteps: {}",
+        steps.join(", ")
+    )
 }
 
-fn first_step(protocol: SeatProtocol, seats: &[SeatKind], node: &NodeArguments) -> String {
-    const TERMS: &str = "--network hoodi --withdrawal-address 0x…";
+fn first_step(protocol: SeatProtocol, seats: &[SeatKind]) -> String {
+    const TERMS: &str = "--network hoodi --withdrawal-address ADDRESS";
     if protocol == SeatProtocol::Ssv {
         return format!("To begin, repeat this command with: {TERMS}");
     }
 
-    let invite = node.command(&format!("hearth cluster create NAME --operators {} {TERMS}", seats.len()));
+    let invite = format!("hearth cluster create NAME --operators {} {TERMS}", seats.len());
     let mut lines = vec![format!("To begin: {invite}")];
     // The organizer has the first seat.
     let others = (2..).zip(seats.iter().filter(|kind| **kind != SeatKind::Me));
     for (number, _) in others.filter(|(_, kind)| **kind == SeatKind::Charon) {
-        let command = node.command(&format!("hearth cluster create --charon {number}"));
-        lines.push(format!("Then get the message for the operator with Charon: {command}"));
+        lines.push(format!(
+            "Then get the message for the operator with Charon: hearth cluster create --charon {number}"
+        ));
     }
     lines.join("\n")
 }

@@ -44,7 +44,7 @@ pub(crate) struct Arguments {
     /// Number of nodes that can be reached through the relay at once.
     #[arg(
         long,
-        visible_alias = "p2p-max-reservations",
+        alias = "p2p-max-reservations",
         default_value_t = 128,
         value_parser = clap::value_parser!(u16).range(1..=10_000)
     )]
@@ -108,7 +108,7 @@ fn describe(event: RelayEvent, anywhere: bool) {
         RelayEvent::Listening(addresses) => {
             output::line("Relay addresses:");
             for address in &addresses {
-                output::line(format!("  {address}"));
+                output::verbatim(format!("  {address}"));
             }
             if anywhere {
                 output::line(

@@ -13,15 +13,15 @@ use hearth_api::cluster::ClusterRequest;
 use hearth_cluster::{ReportError, missing_notes, verify_report};
 use serde::Serialize;
 
-use crate::node::which::{ClusterArguments, Names};
-use crate::words::moment;
-use crate::node::{NodeArguments, asking};
 use crate::commands::status::own_part;
-use crate::output::print_json;
 use crate::data_folder::cluster_folder;
 use crate::given::path;
+use crate::node::which::{ClusterArguments, Names};
+use crate::node::{NodeArguments, asking};
 use crate::output;
+use crate::output::print_json;
 use crate::verify_options::VerifyArguments;
+use crate::words::moment;
 
 const LOCK: &str = "cluster-lock.json";
 /// Attempts to read all notes of a report. A new note can change the report meanwhile.
@@ -86,7 +86,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             if arguments.node.json {
                 print_json(month);
             } else {
-                output::line(own_part::report(month, arguments.markdown));
+                print_report(&own_part::report(month, arguments.markdown), arguments.markdown);
             }
             return Ok(ExitCode::SUCCESS);
         }
@@ -98,9 +98,18 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         let reply = node.monthly_report(request).await?;
         let names = Names::read(&mut node, cluster).await?;
-        output::line(text(&reply, &names, arguments.markdown));
+        print_report(&text(&reply, &names, arguments.markdown), arguments.markdown);
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Markdown is pasted elsewhere, so its lines are never wrapped.
+fn print_report(report: &str, is_markdown: bool) {
+    if is_markdown {
+        output::verbatim(report);
+    } else {
+        output::line(report);
+    }
 }
 
 /// Reads a report with all its notes.

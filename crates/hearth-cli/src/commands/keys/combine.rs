@@ -1,5 +1,6 @@
 //! `hearth keys combine`.
 
+use std::borrow::Borrow;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -38,7 +39,8 @@ pub(crate) struct Arguments {
     verify: VerifyArguments,
 }
 
-pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(arguments: impl Borrow<Arguments>) -> anyhow::Result<ExitCode> {
+    let arguments: &Arguments = arguments.borrow();
     warn_after_sudo(&arguments.output_dir);
     // The settings of a node describe its network if it is not a public one.
     let nodes = std::fs::read_dir(&arguments.cluster_dir).into_iter().flatten().flatten();
@@ -48,10 +50,10 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         hearth_signer_process::give_up_network();
     }
     let combination = Combination {
-        cluster: arguments.cluster_dir,
-        output: arguments.output_dir,
-        output_history: arguments.output_history,
-        histories: arguments.slashing_protection,
+        cluster: arguments.cluster_dir.clone(),
+        output: arguments.output_dir.clone(),
+        output_history: arguments.output_history.clone(),
+        histories: arguments.slashing_protection.clone(),
         force: arguments.force,
         verify,
     };
@@ -69,7 +71,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         output::line(format!("  keystore-{number}: 0x{digits}"));
         output::line(format!("    {}", history_text(history, combined.history.needed)));
     }
-    output::line(import_step(&combined.history.file));
+    output::verbatim(import_step(&combined.history.file));
     output::warnings(&combined.warnings);
     output::line(
         "\nA person with these keystores can sign alone. Two signers with one key get it slashed. Before you use them, stop \

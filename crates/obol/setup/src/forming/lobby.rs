@@ -3,7 +3,9 @@
 mod acts;
 mod ceremony;
 mod change;
+mod dismissal;
 mod facts;
+mod failed_attempt;
 mod found;
 mod own_routes;
 mod reach_checks;

@@ -1,6 +1,6 @@
 //! `hearth charon create enr` and `hearth cluster enr`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
@@ -11,10 +11,12 @@ use crate::given::path;
 use crate::installation::warn_after_sudo;
 use crate::output;
 
+const NODE_KEY: &str = "charon-enr-private-key";
+
 /// Options of `hearth charon create enr`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the node, created if it does not exist. Default: hearth
+    /// Your node's data directory, which is created if it doesn't exist. Default: hearth
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
 }
@@ -22,19 +24,22 @@ pub(crate) struct Arguments {
 /// Options of `hearth cluster enr`.
 #[derive(Args)]
 pub(crate) struct ShowArguments {
-    /// Data folder of the node. Default: hearth, or that of the app if there is none here
+    /// Your node's data directory.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
+    /// Show the record from `hearth charon create enr`, even if your cluster uses another one.
+    #[arg(long)]
+    standalone: bool,
     /// Also show the public key.
     #[arg(long)]
     verbose: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let folder = new_folder(arguments.data_dir.as_deref());
+    let folder = new_folder(arguments.data_dir.as_deref())?;
     warn_after_sudo(&folder);
     let Identity { path, enr, .. } = create_identity(&folder)?;
-    output::line(&enr);
+    output::verbatim(&enr);
     output::stderr_line(format!(
         "\nThis is your node record (ENR). Send it to the operator who plans the cluster. It is not a secret.\n\n\
          The node key is in {}. Keep a copy of that file in a safe place. Without it, your node cannot\n\
@@ -45,16 +50,64 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 }
 
 pub(crate) fn show(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
-    let mut folder = data_folder(arguments.data_dir.as_deref());
-    // A node key can be there before its cluster.
-    if !folder.join("charon-enr-private-key").exists() {
-        folder = cluster_folder(folder)?;
-    }
-    let Identity { path, enr, public_key } = read_identity(&folder)?;
-    output::line(enr);
+    let data_dir = data_folder(arguments.data_dir.as_deref());
+    let Identity { path, enr, public_key } =
+        if arguments.standalone { read_identity(&data_dir)? } else { identity_in_use(&data_dir)? };
+
+    output::verbatim(enr);
     if arguments.verbose {
         let digits: String = public_key.iter().map(|byte| format!("{byte:02x}")).collect();
-        output::line(format!("public key: 0x{digits}\nkey file:   {}", path.display()));
+        output::verbatim(format!("public key: 0x{digits}\nkey file:   {}", path.display()));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// The node's identity in its only cluster, or else the one that it has for a future cluster.
+///
+/// A cluster that was formed by link has its own node key, even if the data directory had one before.
+fn identity_in_use(data_dir: &Path) -> anyhow::Result<Identity> {
+    let has_standalone_key = data_dir.join(NODE_KEY).exists();
+    let folder = match cluster_folder(data_dir.to_owned()) {
+        Ok(folder) => folder,
+        Err(several_clusters) if has_standalone_key => {
+            output::stderr_line(format!("This is the standalone record, because {several_clusters}\n"));
+            data_dir.to_owned()
+        }
+        Err(several_clusters) => return Err(several_clusters),
+    };
+
+    let identity = read_identity(&folder)?;
+    if read_identity(data_dir).is_ok_and(|standalone| standalone.enr != identity.enr) {
+        output::stderr_line(
+            "This is your record in your cluster. For the one that you created separately, add --standalone.",
+        );
+    }
+    Ok(identity)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_home::folder::{CLUSTERS, LOCK};
+
+    use super::*;
+
+    #[test]
+    fn record_is_that_of_the_only_cluster_once_it_exists() {
+        let place = tempfile::tempdir().unwrap();
+        let data_dir = place.path();
+        let shown = || identity_in_use(data_dir).unwrap().enr;
+        let standalone = create_identity(data_dir).unwrap().enr;
+
+        let first = data_dir.join(CLUSTERS).join("first");
+        let in_cluster = create_identity(&first).unwrap().enr;
+        assert_eq!(shown(), standalone, "the cluster isn't formed yet");
+
+        std::fs::write(first.join(LOCK), "{}").unwrap();
+        assert_eq!(shown(), in_cluster);
+
+        let second = data_dir.join(CLUSTERS).join("second");
+        create_identity(&second).unwrap();
+        std::fs::write(second.join(LOCK), "{}").unwrap();
+        assert_eq!(shown(), standalone, "neither cluster is the default");
+    }
 }

@@ -11,8 +11,8 @@ use crate::output;
 use crate::output::plain;
 use crate::plan_text::lido_of;
 
-/// Plan, steps and next command. `complete` adds the data folder to a command.
-pub(super) fn checklist(committee: &Committee, complete: impl Fn(&str) -> String) -> String {
+/// Plan, steps and next command.
+pub(super) fn checklist(committee: &Committee) -> String {
     let mut parts = vec![summary(committee), Vec::from_iter(committee.steps.iter().map(step)).join("\n")];
     for seat in &committee.seats {
         if let Some(link) = &seat.link {
@@ -28,7 +28,7 @@ pub(super) fn checklist(committee: &Committee, complete: impl Fn(&str) -> String
     parts.extend(committee.trouble.iter().map(|trouble| format!("Problem: {}", plain(trouble))));
 
     let (purpose, command) = next(committee);
-    parts.push(format!("{purpose}:\n  {}", complete(&command)));
+    parts.push(format!("{purpose}:\n  {command}"));
     parts.join("\n\n")
 }
 
@@ -120,7 +120,9 @@ fn next(committee: &Committee) -> (&'static str, String) {
         Some(CommitteeAction::TestKeyBackup) => ("Next, test the backup of the key", "hearth backup test FILE"),
         Some(CommitteeAction::Invite) => ("Look again when your friend has joined", "hearth cluster committee"),
         Some(CommitteeAction::CompareWords) => ("Next, confirm the words", "hearth cluster committee words"),
-        Some(CommitteeAction::SetAccount) => ("Next, name your account", "hearth cluster committee account ADDRESS"),
+        Some(CommitteeAction::SetAccount) => {
+            ("Next, name your account", "hearth cluster committee account ADDRESS")
+        }
         Some(CommitteeAction::RegisterOperator) => ("Next, register your operator", SEND),
         Some(CommitteeAction::AdmitOwner) => ("Next, admit the owner's account", SEND),
         Some(CommitteeAction::Choose) => (
@@ -134,7 +136,10 @@ fn next(committee: &Committee) -> (&'static str, String) {
         Some(CommitteeAction::Deposit) => {
             let file = output::argument(Path::new(committee.keyshares.as_deref().unwrap_or("FILE")));
             if lido_of(&committee.terms.withdrawal_address).is_some() {
-                return ("Next, check the file for Lido", format!("hearth validator deposit send --keyshares {file}"));
+                return (
+                    "Next, check the file for Lido",
+                    format!("hearth validator deposit send --keyshares {file}"),
+                );
             }
             return (
                 "Next, make the deposit, unless you have sent it",

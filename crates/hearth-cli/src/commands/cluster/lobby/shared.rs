@@ -6,8 +6,8 @@ use anyhow::Context as _;
 use clap::Args;
 use hearth_api::forming::{PlannedMember, StakeToShare};
 
-use crate::prompt::answer;
 use crate::commands::validator::deposit::gwei;
+use crate::prompt::answer;
 
 /// Options of `hearth cluster create` for a shared stake.
 #[derive(Args)]
@@ -55,8 +55,8 @@ mod tests {
     use clap::Parser;
     use hearth_types::Gwei;
 
-    use crate::commands::cluster::lobby::InviteArguments;
     use super::*;
+    use crate::commands::cluster::lobby::InviteArguments;
 
     #[derive(Parser)]
     struct Invite {

@@ -9,7 +9,7 @@ use hearth_api::forming::{AssignSeatRequest, SetDefinitionRequest};
 use hearth_cluster::{DEFINITION, OldHistory, VerifyOptions};
 use hearth_files::state::{LOBBY, SHARED_PLAN};
 use hearth_home::clock;
-use hearth_lobby::{Organizer, OrganizerReply};
+use hearth_lobby::{Organizer, OrganizerReply, Refusal as SeatRefusal};
 use hearth_obol::cluster::{KEY_LOCK_FILE, OVERRIDES_FILE};
 use hearth_runtime::run_blocking;
 use hearth_signer::identity;
@@ -74,7 +74,11 @@ impl Lobby {
     }
 
     pub(in super::super) async fn reopen(&mut self, seat: u8) -> Result<(), UiError> {
+        let mut dismissed = self.connected_seats();
+        dismissed.retain(|number| *number == seat);
+
         self.organizer()?.reopen(seat, clock::now(), &mut rand::rng()).map_err(Refusal::from)?;
+        self.dismiss(&dismissed, SeatRefusal::NoSeat).await;
         self.reconnect().await
     }
 
@@ -223,6 +227,7 @@ impl Lobby {
             // If this fails, the organizer sees the participant as offline.
             let _told = tokio::time::timeout(FAREWELL, heard).await;
         }
+        self.dismiss(&self.connected_seats(), SeatRefusal::Over).await;
         self.disconnect().await;
         if self.needs_keys() {
             // With one operator's share, its journal would give the keys.

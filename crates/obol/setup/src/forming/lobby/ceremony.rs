@@ -185,11 +185,12 @@ mod tests {
     use std::path::PathBuf;
     use std::sync::Arc;
 
+    use hearth_api::forming::LeaveFormingRequest;
     use hearth_cluster::{OldHistory, VerifyOptions};
     use hearth_crypto::SecretKey;
     use hearth_crypto::k1::NodeKey;
     use hearth_home::{Installation, clock};
-    use hearth_lobby::{CheckKind, ClusterTerms, Organizer, Participant, SplitTerms};
+    use hearth_lobby::{CheckKind, ClusterTerms, Organizer, OrganizerReply, Participant, Refusal, SplitTerms};
     use hearth_obol::enr::Enr;
     use hearth_settings::{Settings, SettingsHandle};
 
@@ -197,6 +198,8 @@ mod tests {
     use crate::cluster_import::ClusterImporter;
     use crate::forming::input::LocalNode;
     use crate::forming::lobby::make_key;
+    use crate::forming::lobby_connection::ConnectionEvent;
+    use crate::forming::{leave, make_room};
 
     /// A node, its addresses, and the folder for its lobby. All files are in the last folder.
     fn node() -> (LobbyResources, LocalNode, PathBuf, tempfile::TempDir) {
@@ -268,6 +271,56 @@ mod tests {
         lobby.join_ceremony(1, &resources).await;
         assert!(lobby.last_failure().is_some_and(|why| why.contains("in the future")), "{:?}", lobby.problem);
         assert!(!lobby.is_in_ceremony() && !OldHistory::path_in(&folder).exists());
+    }
+
+    /// Lobby of a participant. `is_seated`: the organizer has given it the seat.
+    fn participant(resources: &LobbyResources, local: LocalNode, folder: &Path, is_seated: bool) -> Lobby {
+        let now = clock::now();
+        let sam = NodeKey::from_bytes(&[1; 32]).unwrap();
+        let record = |key: &NodeKey| Enr::create(key).text().to_owned();
+        let mut organizer = Organizer::new(terms(), (record(&sam), "Sam".into()), now, &mut rand::rng());
+
+        let key = make_key(folder).unwrap();
+        let invite = organizer.invite(2, &sam.public(), Vec::new()).unwrap();
+        let mut participant = Participant::new(invite, record(&key), "Ana".into());
+        if is_seated {
+            let reply = organizer.receive(2, participant.report(&key, false, now).unwrap(), &sam.public(), now);
+            participant.receive(reply, &key.public(), (now, now), &mut rand::rng()).unwrap();
+        }
+        Lobby::new(resources, folder.to_owned(), (key, Side::Participant(Box::new(participant)), local))
+            .unwrap()
+    }
+
+    #[tokio::test]
+    async fn organizer_cannot_make_a_node_drop_a_seat_that_has_been_in_a_ceremony() {
+        let refusal = || ConnectionEvent::Answer(OrganizerReply::Refused(Refusal::Over), clock::now());
+        let silence = || ConnectionEvent::Silence;
+        for (name, is_seated, event, last_ceremony, has_journal, is_dropped) in [
+            ("refused at once", false, Some(refusal()), 0, false, true),
+            ("dismissed before a ceremony", true, Some(refusal()), 0, false, true),
+            ("never answered", false, Some(silence()), 0, false, true),
+            ("still connecting", false, None, 0, false, false),
+            ("organizer is offline", true, Some(silence()), 0, false, false),
+            ("dismissed after a ceremony", true, Some(refusal()), 1, false, false),
+            ("dismissed with a journal", true, Some(refusal()), 0, true, false),
+        ] {
+            let (resources, local, folder, _place) = node();
+            let mut lobby = participant(&resources, local, &folder, is_seated);
+            lobby.last_ceremony = last_ceremony;
+            lobby.keep().unwrap();
+            if has_journal {
+                std::fs::write(folder.join(JOURNAL), "sealed").unwrap();
+            }
+            if let Some(event) = event {
+                lobby.receive(event, &resources).await;
+            }
+            assert!(folder.join(LOBBY).exists(), "{name}: only the owner removes a seat");
+
+            let mut current = Some(lobby);
+            assert_eq!(make_room(&mut current).await.is_ok(), is_dropped, "{name}");
+            let unconfirmed = leave(&mut current, &LeaveFormingRequest { confirmed: false }).await;
+            assert_eq!((unconfirmed.is_ok(), !folder.exists()), (is_dropped, is_dropped), "{name}");
+        }
     }
 
     #[tokio::test]

@@ -1,0 +1,160 @@
+//! `hearth cluster cancel`: cancels whatever the node is setting up.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::committee::CommitteeRequest;
+use hearth_api::forming::{Forming, FormingStage, LeaveFormingRequest};
+
+use super::committee;
+use super::old_client::NEVER_AGAIN;
+use super::setup::{self, Setup, SetupChoice, is_organizer};
+use crate::failure::Coded;
+use crate::node::{NodeArguments, asking};
+use crate::output::{self, print_json};
+use crate::prompt::agreed;
+
+const KEEPS_OLD_SHARES: &str = "The cluster continues with the old key shares.";
+
+/// Options of `hearth cluster cancel`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Don't ask for confirmation.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    choice: SetupChoice,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let yes = arguments.yes;
+    let json = arguments.node.json;
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let (forming, committee) = setup::unfinished(&mut node).await?;
+
+        match arguments.choice.choose(forming, committee)? {
+            Some(Setup::Cluster(forming)) if forming.change.is_some() => {
+                cancel_change(&mut node, yes, json).await
+            }
+            Some(Setup::Cluster(_)) => leave_lobby(&mut node, yes, json).await,
+            Some(Setup::Committee(shown)) => {
+                // The warning about fees and deposits depends on the chain.
+                let current = node.committee(CommitteeRequest::Refresh).await?.committee;
+                committee::cancel(&mut node, current.as_ref().unwrap_or(&shown), yes, json).await
+            }
+            None => Err(nothing_to_cancel(setup::lobby(&mut node).await?.as_ref())),
+        }
+    })
+}
+
+fn nothing_to_cancel(lobby: Option<&Forming>) -> anyhow::Error {
+    let message = if lobby.is_some_and(|forming| forming.stage == FormingStage::Formed) {
+        "There's nothing to cancel, because the key ceremony has finished. For your next step, run: hearth status"
+    } else {
+        "There's nothing to cancel. To see what your node is doing, run: hearth status"
+    };
+    Coded::new("nothing_to_cancel", message).into()
+}
+
+/// Leaves the lobby, or stops its key ceremony. Only the latter needs a confirmation.
+pub(super) async fn leave_lobby(node: &mut Client, yes: bool, json: bool) -> anyhow::Result<ExitCode> {
+    let Some(forming) = setup::lobby(node).await? else {
+        return Err(nothing_to_cancel(None));
+    };
+    if forming.old_history.is_some() && forming.stage != FormingStage::Inviting {
+        output::stderr_line(NEVER_AGAIN);
+    }
+
+    let needs_confirmation = forming.stage == FormingStage::Ceremony && !yes;
+    if needs_confirmation
+        && !agreed("This stops the key ceremony for all operators. Type yes to continue:", "yes")
+    {
+        output::stderr_line("Nothing has changed.");
+        return Ok(ExitCode::FAILURE);
+    }
+
+    leave(node, &forming, json).await
+}
+
+/// Cancels a change before its key ceremony ends.
+pub(crate) async fn cancel_change(node: &mut Client, yes: bool, json: bool) -> anyhow::Result<ExitCode> {
+    if !yes && !agreed("Cancel the change? Type yes to continue:", "yes") {
+        output::stderr_line("Nothing has changed.");
+        return Ok(ExitCode::FAILURE);
+    }
+
+    // Read after the question, because the key ceremony may have finished in the meantime.
+    let Some(forming) = setup::lobby(node).await?.filter(|forming| forming.change.is_some()) else {
+        return Err(
+            Coded::new("nothing_to_cancel", "Your node isn't taking part in a change to a cluster.").into()
+        );
+    };
+    if forming.stage == FormingStage::Formed {
+        let message = "It's too late to cancel: all operators have their new key shares. \
+            For the progress, run: hearth keys";
+        return Err(Coded::new("nothing_to_cancel", message).into());
+    }
+
+    leave(node, &forming, json).await
+}
+
+async fn leave(node: &mut Client, forming: &Forming, json: bool) -> anyhow::Result<ExitCode> {
+    let reply = node.leave_forming(LeaveFormingRequest { confirmed: true }).await?;
+    if json {
+        print_json(&reply);
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    output::line(describe_outcome(forming, reply.forming.is_some()));
+    if forming.change.is_some() && forming.stage != FormingStage::Formed {
+        output::line(KEEPS_OLD_SHARES);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// `keeps_seat`: the node has only stopped its key ceremony, and is back in the lobby.
+const fn describe_outcome(forming: &Forming, keeps_seat: bool) -> &'static str {
+    if keeps_seat {
+        return "Key ceremony stopped for all operators. You still have your seat.\n\
+            To try again: hearth cluster continue\n\
+            To give up your seat too: hearth cluster cancel";
+    }
+
+    match (forming.stage, is_organizer(forming), forming.change.is_some()) {
+        (FormingStage::Formed, _, _) => "The key ceremony has finished, so your node keeps its key shares.",
+        (FormingStage::Refused, _, _) => "Invitation removed. You can join with a new one.",
+        (FormingStage::Defining, _, _) => {
+            "Setup canceled. The node record that you sent can't be used anymore."
+        }
+        (_, true, true) => "Change canceled. Its invitations no longer work.",
+        (_, true, false) => "Invitation canceled. The links that you sent no longer work.",
+        (_, false, true) => "You've left the change. To take part after all, run: hearth cluster join",
+        (_, false, false) => "You've given up your seat. Your node is free to join or create another cluster.",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::reach::ReachWay;
+
+    use super::*;
+    use crate::commands::cluster::key_change::tests::inviting;
+
+    #[test]
+    fn outcome_says_what_happened() {
+        for (me, stage, keeps_seat, start) in [
+            (1, FormingStage::Inviting, false, "Invitation canceled."),
+            (2, FormingStage::Agreeing, false, "You've given up your seat."),
+            (2, FormingStage::Refused, false, "Invitation removed."),
+            (1, FormingStage::Ceremony, true, "Key ceremony stopped"),
+            (1, FormingStage::Formed, false, "The key ceremony has finished"),
+        ] {
+            let outcome = describe_outcome(&Forming { stage, ..inviting(me, ReachWay::Entered) }, keeps_seat);
+            assert!(outcome.starts_with(start), "{stage:?}: {outcome}");
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! `hearth cluster add-operator`, `hearth cluster remove-operator` and `hearth cluster replace-operator`.
+
+use std::process::ExitCode;
+
+use clap::Args;
+
+use super::key_change::{self, Change, Options};
+use crate::node::which::ClusterArguments;
+use crate::node::{NodeArguments, asking};
+
+/// Options of every change of operators.
+#[derive(Args)]
+pub(crate) struct ChangeArguments {
+    #[command(flatten)]
+    options: Options,
+    #[command(flatten)]
+    which: ClusterArguments,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+/// Options of `hearth cluster remove-operator`.
+#[derive(Args)]
+pub(crate) struct RemoveArguments {
+    /// Numbers of the operators who leave, as in: hearth status
+    #[arg(required = true)]
+    operators: Vec<u8>,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+/// Options of `hearth cluster replace-operator`.
+#[derive(Args)]
+pub(crate) struct ReplaceArguments {
+    /// Number of the operator who leaves, as in: hearth status
+    operator: u8,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+pub(super) fn add(arguments: &ChangeArguments) -> anyhow::Result<ExitCode> {
+    plan_change(arguments, Vec::new(), true)
+}
+
+pub(super) fn remove(arguments: &RemoveArguments) -> anyhow::Result<ExitCode> {
+    plan_change(&arguments.change, arguments.operators.clone(), false)
+}
+
+pub(super) fn replace(arguments: &ReplaceArguments) -> anyhow::Result<ExitCode> {
+    plan_change(&arguments.change, vec![arguments.operator], true)
+}
+
+fn plan_change(arguments: &ChangeArguments, leaving: Vec<u8>, joins: bool) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let cluster = arguments.which.of(&mut node).await?;
+        let change = Change::Plan { cluster, leaving, joins };
+        key_change::run(&mut node, change, &arguments.options, arguments.node.json).await
+    })
+}

@@ -1,0 +1,124 @@
+//! `hearth cluster reopen`: frees a seat, and prints its new invitation.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::committee::CommitteeRequest;
+use hearth_api::forming::{Forming, FormingSeat, FormingStage, ReopenSeatRequest};
+
+use super::committee;
+use super::key_change::text::{invitation, name};
+use super::setup::{self, Setup, SetupChoice, is_organizer};
+use crate::failure::Coded;
+use crate::node::{NodeArguments, asking};
+use crate::output::{self, print_json};
+use crate::prompt::agreed;
+
+/// Options of `hearth cluster reopen`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Number of the seat.
+    seat: u8,
+    /// Don't ask before removing someone from the seat, or dropping a committee's earlier keys.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    choice: SetupChoice,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let (forming, committee) = setup::unfinished(&mut node).await?;
+        let forming = forming.filter(is_organizer);
+        let committee = committee.filter(|committee| committee.invited_by.is_none());
+
+        match arguments.choice.choose(forming, committee)? {
+            Some(Setup::Cluster(forming)) => reopen_in_lobby(&mut node, &forming, arguments).await,
+            Some(Setup::Committee(shown)) => {
+                let current = node.committee(CommitteeRequest::Refresh).await?.committee;
+                let request =
+                    committee::reopen(current.as_ref().unwrap_or(&shown), arguments.seat, arguments.yes)?;
+                committee::show(&node.committee(request).await?, &arguments.node);
+                Ok(ExitCode::SUCCESS)
+            }
+            None => {
+                let message = "Your node has no open invitations. Only the organizer can reopen a seat, before the key \
+                    ceremony.\n\
+                    To give away a seat in an existing cluster: hearth cluster replace-operator OPERATOR";
+                Err(Coded::new("nothing_to_reopen", message).into())
+            }
+        }
+    })
+}
+
+async fn reopen_in_lobby(
+    node: &mut Client,
+    forming: &Forming,
+    arguments: &Arguments,
+) -> anyhow::Result<ExitCode> {
+    let number = arguments.seat;
+    let seat = reopenable_seat(forming, number)?;
+    if seat.taken && !arguments.yes {
+        let question = format!("Remove {} from seat {number}? Type yes to continue:", name(seat));
+        if !agreed(&question, "yes") {
+            output::stderr_line("Nothing has changed.");
+            return Ok(ExitCode::FAILURE);
+        }
+    }
+
+    let reply = node.reopen_seat(ReopenSeatRequest { seat: number }).await?;
+    if arguments.node.json {
+        print_json(&reply);
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    output::line(format!("Seat {number} is open again. Its old invitation no longer works."));
+    let mut seats = reply.forming.iter().flat_map(|forming| &forming.seats);
+    match seats.find(|seat| seat.number == number && seat.link.is_some()) {
+        Some(seat) => {
+            output::verbatim(invitation(seat));
+            output::line("\nTo see who joins, and compare the words: hearth cluster continue");
+        }
+        None => output::line("The new one isn't ready yet. To wait for it: hearth cluster continue"),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn reopenable_seat(forming: &Forming, number: u8) -> Result<&FormingSeat, Coded> {
+    if forming.stage == FormingStage::Ceremony {
+        let message =
+            "Seats can't change during the key ceremony. To stop it first, run: hearth cluster cancel";
+        return Err(Coded::new("seat_not_reopenable", message));
+    }
+
+    let mut others = forming.seats.iter().filter(|seat| seat.number != forming.me);
+    others.find(|seat| seat.number == number).ok_or_else(|| {
+        let reason = if number == forming.me { "is your own" } else { "doesn't exist" };
+        let message = format!("Seat {number} {reason}. Choose a seat from 2 to {}.", forming.seats.len());
+        Coded::new("seat_not_reopenable", message)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::reach::ReachWay;
+
+    use super::*;
+    use crate::commands::cluster::key_change::tests::inviting;
+
+    #[test]
+    fn only_the_seats_of_others_reopen_and_only_outside_a_ceremony() {
+        let forming = inviting(1, ReachWay::Entered);
+        assert_eq!(
+            [0, 1, 2, 3, 4].map(|seat| reopenable_seat(&forming, seat).is_ok()),
+            [false, false, true, true, false]
+        );
+
+        let in_ceremony = Forming { stage: FormingStage::Ceremony, ..forming };
+        assert!(reopenable_seat(&in_ceremony, 2).is_err());
+    }
+}
