@@ -69,8 +69,11 @@ async fn node_finds_its_beacon_node_and_keeps_its_settings() {
         .await
         .expect("it is stored");
 
+    config_changes_a_running_node(folder.path());
     assert!(window.stop(StopRequest { confirmed: true }).await.expect("it stops").stopping);
     assert!(node.wait(), "{}", node.log());
+    config_repairs_a_stopped_node(folder.path());
+
     let (_again, mut window) = new_node(folder.path()).await;
     let stored = window.settings(SettingsRequest::default()).await.expect("it responds").settings;
     assert_eq!((stored.nickname.as_str(), stored.beacon_nodes), ("Maya", vec![beacon.url()]));
@@ -82,6 +85,46 @@ async fn node_finds_its_beacon_node_and_keeps_its_settings() {
         .map(|kind| setup.step(kind).map(|step| step.state));
     assert_eq!(states, [SetupStepState::Done, SetupStepState::Done, SetupStepState::Skipped].map(Some));
     assert_eq!(setup.next, Some(SetupStepKind::Plan));
+}
+
+/// Runs a command for the node in `folder`. Returns whether it succeeded, and its standard output.
+fn hearth_in(folder: &Path, arguments: &str) -> (bool, String) {
+    let data_dir = folder.display().to_string();
+    let words = Vec::from_iter(arguments.split(' ').chain(["--data-dir", &data_dir]));
+    let output = run(&words);
+    assert!(!output_text(&output).contains("hunter2"), "{arguments}: {}", output_text(&output));
+    (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+fn config_changes_a_running_node(folder: &Path) {
+    let (_, option) = hearth_in(folder, "config get time-servers --json");
+    assert!(option.contains(r#""source": "command_line""#), "{option}");
+
+    assert!(hearth_in(folder, "config set graffiti From home").0);
+    assert_eq!(hearth_in(folder, "config get graffiti"), (true, "From home\n".to_owned()));
+    assert!(hearth_in(folder, "settings --listen 127.0.0.1:4001 --json").1.contains("127.0.0.1:4001"));
+    assert!(hearth_in(folder, "config unset listen").0);
+
+    assert!(!hearth_in(folder, "config set no-verify true").0, "it needs a confirmation");
+    assert!(!hearth_in(folder, "config set validator-api-token hunter2-hunter2-hunter2 --yes").0);
+    let token = folder.join("token");
+    std::fs::write(&token, "hunter2-hunter2-hunter2\n").expect("the folder is ours");
+    assert!(
+        hearth_in(folder, &format!("config set validator-api-token --yes --from-file {}", token.display())).0
+    );
+    assert!(hearth_in(folder, "config").1.contains("validator-api-token"));
+}
+
+fn config_repairs_a_stopped_node(folder: &Path) {
+    let file = folder.join("settings.toml");
+    let before = std::fs::read_to_string(&file).expect("the node has written it");
+    std::fs::write(&file, format!("grafitti = 'mistyped'\n{before}")).expect("the folder is ours");
+    assert!(hearth_in(folder, "config unset grafitti").0);
+    assert_eq!(std::fs::read_to_string(&file).expect("it is still there"), before);
+
+    let absent = folder.join("absent");
+    assert!(!hearth_in(&absent, "config set nickname Sam").0);
+    assert!(!absent.exists());
 }
 
 #[tokio::test(flavor = "multi_thread")]

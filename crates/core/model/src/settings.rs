@@ -1,7 +1,10 @@
-//! Settings of a node that a window can change. The others are only in `settings.toml`.
+//! Settings of a node: the usual ones as the app shows them, and all of them by key for `hearth config`.
 
 use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::secret::Secret;
 
 /// Requests the settings.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -189,4 +192,121 @@ pub struct SettingsReply {
     /// Text about the facts that the operators of a new cluster see of each other's nodes.
     #[serde(default)]
     pub operators_see: String,
+}
+
+/// The settings files that a request of `hearth config` means.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ConfigTarget {
+    /// The node's file, together with that of its only cluster.
+    #[default]
+    Automatic,
+    /// The node's file alone.
+    Node,
+    /// The file of the cluster whose directory in `clusters/` has this name. It needn't have started.
+    Cluster(String),
+}
+
+/// Requests every setting.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct ConfigRequest {
+    pub target: ConfigTarget,
+}
+
+/// Every setting, without secrets.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ConfigReply {
+    pub settings: Vec<ConfigEntry>,
+    /// Whether the values are those of a running node. Otherwise they come from the files alone.
+    pub running: bool,
+    /// Invalid settings in the files.
+    pub problems: Vec<ConfigProblem>,
+}
+
+/// One setting.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ConfigEntry {
+    /// Name in `settings.toml`, such as `beacon-nodes` or `ssv.listen`.
+    pub key: String,
+    /// Directory in `clusters/` of the cluster that this value applies to. `None`: it's the node's value.
+    pub cluster: Option<String>,
+    /// Value in effect.
+    #[cfg_attr(feature = "typescript", ts(type = "unknown"))]
+    pub value: Value,
+    pub source: ConfigSource,
+    /// Value according to the files and the defaults.
+    #[cfg_attr(feature = "typescript", ts(type = "unknown"))]
+    pub saved: Value,
+    /// Path of the file that has the saved value. `None`: it's the default.
+    pub file: Option<String>,
+    /// Whether the node needs a restart to use the saved value.
+    pub restart_needed: bool,
+    /// Whether the node was started with an option or an environment variable for this setting.
+    pub overridden: bool,
+}
+
+/// Origin of a value in effect.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ConfigSource {
+    Default,
+    NodeFile,
+    ClusterFile,
+    /// The running node's command line or environment.
+    CommandLine,
+    /// The node's last start. The files have changed since.
+    LastStart,
+    /// A practice run, which stays on this computer.
+    Practice,
+}
+
+/// Invalid setting in a file.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ConfigProblem {
+    pub key: String,
+    pub reason: String,
+    /// Path of the file.
+    pub file: String,
+    /// Directory in `clusters/` that has the file. `None`: it's the node's file.
+    pub cluster: Option<String>,
+}
+
+/// Changes any settings. If one value is invalid, nothing changes.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct ChangeConfigRequest {
+    pub target: ConfigTarget,
+    pub edits: Vec<ConfigEdit>,
+    /// Whether the owner has agreed to a change of who signs, or of a safety check.
+    pub confirmed: bool,
+}
+
+/// Change of one setting.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct ConfigEdit {
+    /// Name in `settings.toml`, with dots for the parts of a table, such as `peers.2`.
+    pub key: String,
+    /// New value as the owner typed it. `None` removes the setting from the file.
+    pub value: Option<Secret>,
+}
+
+/// Result of a [`ChangeConfigRequest`].
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ChangeConfigReply {
+    /// Risks that the owner has to confirm first. If there are any, nothing has changed.
+    pub unconfirmed: Vec<String>,
+    /// Paths of the files that have changed.
+    pub changed_files: Vec<String>,
+    pub config: ConfigReply,
 }

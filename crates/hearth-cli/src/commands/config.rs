@@ -1,32 +1,100 @@
-//! `hearth config`.
+//! `hearth config`: lists, reads and changes the settings of a running or stopped node.
 
+mod change;
+mod clusters;
 pub(super) mod privacy;
 pub(super) mod settings;
+mod show;
+mod store;
+mod text;
 
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 
+use self::store::Store;
+use crate::node::which::ClusterArguments;
+use crate::node::{NodeArguments, asking};
+
 /// Options of `hearth config`.
 #[derive(Args)]
+#[command(after_help = "Without a command, this lists all settings.
+
+Examples:
+  hearth config
+  hearth config get beacon-nodes
+  hearth config set beacon-nodes http://127.0.0.1:5052
+  hearth config unset graffiti")]
 pub(crate) struct Arguments {
     #[command(subcommand)]
-    command: Command,
+    command: Option<Command>,
+    #[command(flatten)]
+    which: ClusterArguments,
+    #[command(flatten)]
+    node: NodeArguments,
 }
 
 #[derive(Subcommand)]
 enum Command {
+    /// List every setting, with its value and where that comes from.
+    #[command(after_help = "Examples:\n  hearth config list\n  hearth config list --cluster family --json")]
+    List(FileArguments),
+    /// Print a setting's value, and explain what it does.
+    ///
+    /// Only the value goes to standard output, with one line for each item of a list.
+    #[command(after_help = "Examples:\n  hearth config get listen\n  hearth config get peers.2 --json")]
+    Get(show::GetArguments),
+    /// Change a setting.
+    ///
+    /// This works whether or not your node is running, and tells you if it needs a restart. It asks first if the
+    /// change affects who signs or a safety check.
+    ///
+    /// For a token, or a URL with a login or an API key, leave out the value to get a hidden prompt, or use
+    /// --from-file.
+    #[command(after_help = "Examples:
+  hearth config set nickname Maya
+  hearth config set beacon-nodes http://127.0.0.1:5052 http://192.168.1.20:5052
+  hearth config set execution-client --from-file url.txt
+  hearth config set peers.2 192.0.2.20:3610
+  hearth config set time-servers off")]
+    Set(change::SetArguments),
+    /// Reset a setting to its default, or remove an invalid one.
+    #[command(after_help = "Examples:\n  hearth config unset graffiti\n  hearth config unset peers.2")]
+    Unset(change::UnsetArguments),
     /// Show or change what the other operators can see about your node.
     ///
     /// Nothing is shared until you allow it, except for your node's condition in clusters whose invitation said so.
     Privacy(privacy::Arguments),
     /// Put off a setup step, so that hearth status shows the next one.
+    #[command(after_help = "Examples:\n  hearth config skip phone\n  hearth config skip phone --undo")]
     Skip(settings::SkipArguments),
 }
 
+/// Selects the node's file.
+#[derive(Args, Default)]
+struct FileArguments {
+    /// Use only the node's settings.toml, and not that of a cluster in clusters/.
+    #[arg(long)]
+    node_file: bool,
+}
+
 pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    match &arguments.command {
-        Command::Privacy(arguments) => privacy::run(arguments),
-        Command::Skip(arguments) => settings::skip(arguments),
+    let Arguments { command, which, node } = arguments;
+    let json = node.json;
+    let open = |file: &FileArguments| Store::open(node, which, file.node_file);
+
+    match command {
+        None => asking(async { show::list(open(&FileArguments::default()).await?, json).await }),
+        Some(Command::List(file)) => asking(async { show::list(open(file).await?, json).await }),
+        Some(Command::Get(get)) => asking(async { show::get(open(&get.file).await?, get, json).await }),
+        Some(Command::Set(set)) => {
+            set.check()?;
+            asking(async { change::set(open(&set.file).await?, set, json).await })
+        }
+        Some(Command::Unset(unset)) => {
+            asking(async { change::unset(open(&unset.file).await?, unset, json).await })
+        }
+        Some(Command::Privacy(arguments)) => privacy::run(arguments),
+        Some(Command::Skip(arguments)) => settings::skip(arguments),
     }
 }

@@ -19,6 +19,7 @@ use hearth_home::folder::DataFolder;
 use hearth_monitor::status::{Membership, StatusEvent, StatusSender};
 use hearth_p2p::PeerConfig;
 use hearth_runtime::DriverError;
+use hearth_settings::keys::is_other_operator;
 use hearth_settings::{Settings, SettingsHandle, check_settings};
 use hearth_setup::KeysHandle;
 use hearth_signer_process::{OpenShares, PublicShares};
@@ -224,7 +225,7 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 fn peers(member: &ClusterMember, settings: &Settings) -> Result<Vec<PeerConfig>, ObolError> {
     let me = member.cluster.me;
     let operators = member.operators.len();
-    let unknown = |number: &u8| usize::from(*number) > operators || *number == me.share().get();
+    let unknown = |number: &u8| !is_other_operator(*number, operators, Some(me.share().get()));
     if let Some(number) = settings.peers.keys().copied().find(unknown) {
         return Err(ObolError::NoSuchPeer { number, operators, me: me.share().get() });
     }

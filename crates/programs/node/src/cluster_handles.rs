@@ -162,6 +162,11 @@ impl ClusterHandles {
         Ok(handle.and_then(|handle| handle.settings.clone()))
     }
 
+    /// Handles for the settings of all open clusters.
+    pub(crate) fn all_settings(&self) -> Vec<SettingsHandle> {
+        self.each().iter().filter_map(|handle| handle.settings.clone()).collect()
+    }
+
     /// Only a cluster with a validator client can have old key shares in it. `of_node`: the node's own settings.
     pub(crate) fn complete_switch(
         &self,

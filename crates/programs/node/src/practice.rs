@@ -13,6 +13,10 @@ use hearth_text::text;
 use hearth_types::Network;
 use serde_json::Value;
 
+/// Settings that a practice node may change, because they name no other computer.
+const LOCAL_KEYS: &[&str] =
+    &["nickname", "graffiti", "keep-awake", "battery-limit", "explain-duties", "builders", "gas-limit"];
+
 /// Checks each request before its handler, if the node is a practice node.
 pub(crate) struct PracticeGuard<H> {
     handler: Arc<H>,
@@ -84,6 +88,9 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         SetReach(_) | PrepareRecord(_) | SetDefinition(_) | NameSeat(_) | SignDeposits(_)
         | FetchDeposits(_) => Some(no_network()),
         ChangeSettings(change) => (!stays_local(change)).then(no_network),
+        ChangeConfig(change) => {
+            change.edits.iter().any(|edit| !LOCAL_KEYS.contains(&edit.key.as_str())).then(no_network)
+        }
         PlanCluster(plan) if plan.operators > MAX_PRACTICE_OPERATORS => {
             Some(text!("practice.operators", most = MAX_PRACTICE_OPERATORS))
         }
@@ -114,7 +121,7 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         | SsvDirectory(_) | Slashing(_) | SlashingExport(_) | SlashingImport(_) | Resume(_) | Exit(_)
         | SetFeeRecipient(_) | Away(_) | Drill(_) | Restart(_) | Stop(_) | SkipStep(_)
         | PlanConsolidation(_) | PlanSeats(_) | LinkCode(_) | Committee(_) | SharedStake(_)
-        | PrepareShared(_) | ChangeShared(_) => None,
+        | PrepareShared(_) | ChangeShared(_) | Config(_) => None,
     }
 }
 
@@ -172,6 +179,7 @@ mod tests {
             ("set_reach", json!({"obol_relays": true}), "other computer"),
             ("set_definition", json!({"source": "https://plan.example"}), "other computer"),
             ("change_settings", json!({"nickname": "Sam", "time_servers": ["time.example"]}), "other computer"),
+            ("change_config", json!({"edits": [{"key": "testnet", "value": null}]}), "other computer"),
             ("take_seat", json!({"seat": {"listen": "0.0.0.0:3610"}}), "other computer"),
             ("plan_cluster", json!({"operators": 8}), "at most 7"),
         ] {

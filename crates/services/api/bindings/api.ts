@@ -63,6 +63,8 @@ export type Commands = {
   search_home: { request: SearchHomeRequest; reply: SearchHomeReply; acts: true };
   settings: { request: SettingsRequest; reply: SettingsReply; acts: false };
   change_settings: { request: ChangeSettingsRequest; reply: SettingsReply; acts: true };
+  config: { request: ConfigRequest; reply: ConfigReply; acts: false };
+  change_config: { request: ChangeConfigRequest; reply: ChangeConfigReply; acts: true };
   skip_step: { request: SkipStepRequest; reply: SetupChoiceReply; acts: true };
   plan_consolidation: { request: PlanConsolidationRequest; reply: SetupChoiceReply; acts: true };
   display: { request: DisplayRequest; reply: DisplaySettings; acts: false };
@@ -633,6 +635,16 @@ export type ChangeClientsRequest = { order: ClientsOrder,
   confirmed: boolean,
   /** Ids of the files that the owner has seen in an offer or a reply. The decision then installs no others. */
   files?: Array<string>, };
+
+export type ChangeConfigReply = {
+  /** Risks that the owner has to confirm first. If there are any, nothing has changed. */
+  unconfirmed: Array<string>,
+  /** Paths of the files that have changed. */
+  changed_files: Array<string>, config: ConfigReply, };
+
+export type ChangeConfigRequest = { target: ConfigTarget, edits: Array<ConfigEdit>,
+  /** Whether the owner has agreed to a change of who signs, or of a safety check. */
+  confirmed: boolean, };
 
 export type ChangeDisplayRequest = {
   /** New names. An empty one removes the name. Validators that are not listed keep theirs. */
@@ -1257,6 +1269,46 @@ export type CommitteeTerms = {
   compounding: boolean,
   /** Deposit of each validator, in ETH. */
   amount_eth: number, };
+
+export type ConfigEdit = {
+  /** Name in `settings.toml`, with dots for the parts of a table, such as `peers.2`. */
+  key: string,
+  /** New value as the owner typed it. `None` removes the setting from the file. */
+  value: Secret | null, };
+
+export type ConfigEntry = {
+  /** Name in `settings.toml`, such as `beacon-nodes` or `ssv.listen`. */
+  key: string,
+  /** Directory in `clusters/` of the cluster that this value applies to. `None`: it's the node's value. */
+  cluster: string | null,
+  /** Value in effect. */
+  value: unknown, source: ConfigSource,
+  /** Value according to the files and the defaults. */
+  saved: unknown,
+  /** Path of the file that has the saved value. `None`: it's the default. */
+  file: string | null,
+  /** Whether the node needs a restart to use the saved value. */
+  restart_needed: boolean,
+  /** Whether the node was started with an option or an environment variable for this setting. */
+  overridden: boolean, };
+
+export type ConfigProblem = { key: string, reason: string,
+  /** Path of the file. */
+  file: string,
+  /** Directory in `clusters/` that has the file. `None`: it's the node's file. */
+  cluster: string | null, };
+
+export type ConfigReply = { settings: Array<ConfigEntry>,
+  /** Whether the values are those of a running node. Otherwise they come from the files alone. */
+  running: boolean,
+  /** Invalid settings in the files. */
+  problems: Array<ConfigProblem>, };
+
+export type ConfigRequest = { target: ConfigTarget, };
+
+export type ConfigSource = "default" | "node_file" | "cluster_file" | "command_line" | "last_start" | "practice";
+
+export type ConfigTarget = "automatic" | "node" | { "cluster": string };
 
 export type ConfirmClientRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */

@@ -66,7 +66,10 @@ pub use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, W
 pub use crate::progress::{ProgressReply, ProgressRequest};
 pub use crate::reach::SetReachRequest;
 pub use crate::seats::{PlanSeatsRequest, SeatPlan};
-pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
+pub use crate::settings::{
+    ChangeConfigReply, ChangeConfigRequest, ChangeSettingsRequest, ConfigReply, ConfigRequest, SettingsReply,
+    SettingsRequest,
+};
 pub use crate::setup::{PlanConsolidationRequest, SetupChoiceReply, SkipStepRequest};
 pub use crate::shared_stake::{
     ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedStakeRequest, SharedStakeView,
@@ -255,6 +258,10 @@ commands! {
         READS settings: Settings(SettingsRequest) -> SettingsReply;
         /// Changes settings of the node.
         ACTS change_settings: ChangeSettings(ChangeSettingsRequest) -> SettingsReply;
+        /// Every setting by its key, with its value in effect and where that comes from.
+        READS config: Config(ConfigRequest) -> ConfigReply;
+        /// Sets or unsets any settings by their keys.
+        ACTS change_config: ChangeConfig(ChangeConfigRequest) -> ChangeConfigReply;
         /// Postpones a step of the setup, or opens it again.
         ACTS skip_step: SkipStep(SkipStepRequest) -> SetupChoiceReply;
         /// Asks for a task as soon as a consolidation is possible.

@@ -117,6 +117,8 @@ impl Request {
             | Self::SearchHome(_)
             | Self::Settings(_)
             | Self::ChangeSettings(_)
+            | Self::Config(_)
+            | Self::ChangeConfig(_)
             | Self::SkipStep(_)
             | Self::PlanConsolidation(_)
             | Self::Display(_)

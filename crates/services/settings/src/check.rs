@@ -21,6 +21,11 @@ pub fn check_settings(settings: &Settings, folder: &Path) -> Result<(), Settings
     if faults.is_empty() { Ok(()) } else { Err(SettingsError::Unusable(faults)) }
 }
 
+/// Why a node can't start with these values, without their places.
+pub(crate) fn reasons(settings: &Settings) -> Vec<String> {
+    faults(settings).into_iter().map(|fault| fault.reason).collect()
+}
+
 /// Invalid value.
 struct Fault {
     /// Key in the file.

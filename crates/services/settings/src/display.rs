@@ -62,14 +62,14 @@ fn shown(settings: Settings, network: Option<&str>) -> DisplaySettings {
 }
 
 /// Changes values in the text of the file. Comments and everything else stay.
-fn changed_text(text: &str, request: &ChangeDisplayRequest) -> Result<String, UiError> {
+pub(crate) fn changed_text(text: &str, request: &ChangeDisplayRequest) -> Result<String, UiError> {
     let unreadable = |error: &dyn std::fmt::Display| UiError::because(ErrorCode::Unreadable, error);
     let mut file: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| unreadable(&error))?;
     match request.explorer.as_deref() {
         None => {}
         Some("") => drop(file.remove("explorer")),
         Some(name) if EXPLORERS.iter().any(|known| known.name == name) => {
-            put(&mut file, "explorer", value(name));
+            put(file.as_table_mut(), "explorer", value(name));
         }
         Some(_) => return Err(UiError::value_refused(text!("display.explorer"))),
     }

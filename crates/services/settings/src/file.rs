@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hearth_beacon::{InvalidNodeUrl, NodeUrl};
 use hearth_files::write::replace_private;
@@ -103,9 +103,8 @@ pub fn rewrite(
     folder: &Path,
     changed: impl FnOnce(&str, &Settings) -> Result<String, UiError>,
 ) -> Result<Settings, UiError> {
-    let _turn = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = take_turn();
     let before = read(folder)?;
-    let path = folder.join(FILE_NAME);
     let text = match read_text(folder) {
         Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
@@ -113,9 +112,21 @@ pub fn rewrite(
     };
     let text = changed(&text, &before)?;
     let settings = toml::from_str(&text).map_err(|error| UiError::because(ErrorCode::Internal, error))?;
-    // Private, because addresses may contain passwords.
-    replace_private(&path, text.as_bytes()).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+    write(folder, &text)?;
     Ok(settings)
+}
+
+/// Keeps other threads from changing a settings file.
+pub(crate) fn take_turn() -> MutexGuard<'static, ()> {
+    CHANGING.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+pub(crate) fn write(folder: &Path, text: &str) -> Result<(), UiError> {
+    // An empty file counts as damaged, and the settings of the last start would return.
+    let text = if text.is_empty() { "\n" } else { text };
+    // Private, because addresses may contain passwords.
+    replace_private(&folder.join(FILE_NAME), text.as_bytes())
+        .map_err(|error| UiError::because(ErrorCode::Unwritable, error))
 }
 
 /// Changes values in the text of the file. Comments and everything else stay.
@@ -125,16 +136,17 @@ pub(crate) fn changed_text(
     request: &ChangeSettingsRequest,
 ) -> Result<String, UiError> {
     let mut file: DocumentMut = text.parse().map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
-    change_services(&mut file, before, request)?;
-    change_addresses(&mut file, request)?;
-    change_node(&mut file, request)?;
-    change_blocks(&mut file, request)?;
+    let table = file.as_table_mut();
+    change_services(table, before, request)?;
+    change_addresses(table, request)?;
+    change_node(table, request)?;
+    change_blocks(table, request)?;
     Ok(file.to_string())
 }
 
 /// Changes the other programs and services that the node uses.
 fn change_services(
-    file: &mut DocumentMut,
+    file: &mut Table,
     before: &Settings,
     request: &ChangeSettingsRequest,
 ) -> Result<(), UiError> {
@@ -156,7 +168,7 @@ fn change_services(
 }
 
 /// Changes how the other operators and Prometheus reach the node, and how it reaches the operators.
-fn change_addresses(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Result<(), UiError> {
+fn change_addresses(file: &mut Table, request: &ChangeSettingsRequest) -> Result<(), UiError> {
     if let Some(addresses) = &request.listen {
         let is_valid = |address: &str| check_listen_address(address).is_ok();
         put(file, "listen", list(items(addresses), is_valid, text!("settings.listen"))?);
@@ -188,7 +200,7 @@ fn change_addresses(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> 
 }
 
 /// Changes the name of the node, and what it does with its computer.
-fn change_node(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Result<(), UiError> {
+fn change_node(file: &mut Table, request: &ChangeSettingsRequest) -> Result<(), UiError> {
     if let Some(nickname) = &request.nickname {
         let nickname = hearth_model::text::plain(nickname.trim(), usize::MAX);
         if nickname.len() > NICKNAME_BYTES {
@@ -222,7 +234,7 @@ fn change_node(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Resul
 }
 
 /// Changes the builders and the gas limit.
-fn change_blocks(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Result<(), UiError> {
+fn change_blocks(file: &mut Table, request: &ChangeSettingsRequest) -> Result<(), UiError> {
     let refused = |reason: String| UiError::value_refused(format!("{}.", hearth_text::capitalized(&reason)));
     if let Some(builders) = request.builders {
         put(file, "builders", value(builders));
@@ -291,7 +303,7 @@ fn list(values: Vec<String>, is_valid: impl Fn(&str) -> bool, remedy: String) ->
 }
 
 /// Sets an address that may have a secret. An address as it is shown stands for the stored one.
-fn put_url(file: &mut DocumentMut, key: &str, url: &str, stored: Option<&str>) -> Result<(), UiError> {
+fn put_url(file: &mut Table, key: &str, url: &str, stored: Option<&str>) -> Result<(), UiError> {
     match url.parse::<NodeUrl>() {
         _ if url.is_empty() => drop(file.remove(key)),
         _ if stored.map(without_secret).as_deref() == Some(url) => {}
@@ -312,11 +324,16 @@ pub fn url_remedy(error: InvalidNodeUrl) -> String {
 }
 
 /// Sets a value and keeps the comments of an existing key.
-pub(crate) fn put(file: &mut DocumentMut, key: &str, value: Item) {
-    match file.get_mut(key) {
-        Some(item) => *item = value,
-        None => drop(file.insert(key, value)),
+pub(crate) fn put(table: &mut dyn TableLike, key: &str, mut new: Item) {
+    let Some(old) = table.get_mut(key) else {
+        table.insert(key, new);
+        return;
+    };
+
+    if let (Some(old), Some(new)) = (old.as_value(), new.as_value_mut()) {
+        old.decor().clone_into(new.decor_mut());
     }
+    *old = new;
 }
 
 /// Address as it is shown, without its secret.

@@ -1,21 +1,33 @@
 //! Requests about settings from the local socket. Replies contain no secrets, and changes are written to the
 //! file.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_model::error::{ErrorCode, UiError};
-use hearth_model::settings::{ChangeSettingsRequest, NodeSettings, PeerAddresses, SettingsReply};
+use hearth_model::settings::{
+    ChangeConfigReply, ChangeConfigRequest, ChangeSettingsRequest, ConfigReply, ConfigTarget, NodeSettings,
+    PeerAddresses, SettingsReply,
+};
 use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::OwnerAddress;
 use serde_json::{Map, Value};
 use tokio::sync::Notify;
 
+use crate::config::{self, Outcome, Running};
 use crate::file::{add_missing, add_ssv_owner, change, read, without_secret};
+use crate::keys::{KEYS, Key};
 use crate::obol_relays::{OBOL_RELAYS, relay_learns};
 use crate::portable::apply_added;
 use crate::settings::{FILE_NAME, Settings};
+
+/// Settings that disturb no duty, so that a change applies at once.
+const APPLIED_AT_ONCE: &[&str] =
+    &["keep-awake", "battery-limit", "obol-api", "check-updates", "preview-releases", "explain-duties"];
+/// Settings that even a waiting node reads only at its start.
+const READ_AT_START: &[&str] = &["testnet", "ssv.network"];
 
 /// Shows and changes the settings of a node. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -28,6 +40,8 @@ struct Inner {
     of_node: Option<Settings>,
     /// Settings that the command line has set to something else than the file, with their values there.
     given: Map<String, Value>,
+    /// The same for all settings, by their keys.
+    overrides: BTreeMap<&'static str, Value>,
     state: Mutex<State>,
     /// Held while a request changes the file and then the state. Otherwise an earlier request could change the
     /// state last.
@@ -40,7 +54,7 @@ struct Inner {
 struct State {
     in_effect: Settings,
     /// Changes that wait for a restart, with the current settings of the file.
-    unused: Option<(ChangeSettingsRequest, Settings)>,
+    unused: Option<(Vec<&'static Key>, Settings)>,
 }
 
 impl SettingsHandle {
@@ -56,14 +70,17 @@ impl SettingsHandle {
     }
 
     fn with(folder: &Path, of_node: Option<Settings>, in_effect: Settings) -> Self {
-        let given =
-            read_of(folder, of_node.as_ref()).map(|file| differences(&in_effect, &file)).unwrap_or_default();
+        let file = read_of(folder, of_node.as_ref()).ok();
+        let given = file.as_ref().map(|file| differences(&in_effect, file)).unwrap_or_default();
+        let overrides = file.map(|file| config::overrides(&in_effect, &file)).unwrap_or_default();
+
         let folder = folder.to_owned();
         let state = Mutex::new(State { in_effect, unused: None });
         Self(Arc::new(Inner {
             folder,
             of_node,
             given,
+            overrides,
             state,
             changing: Mutex::default(),
             changed: Notify::new(),
@@ -85,9 +102,7 @@ impl SettingsHandle {
     pub fn execution_client(&self) -> Option<String> {
         let state = self.state();
         match &state.unused {
-            Some((request, settings)) if request.execution_client.is_some() => {
-                settings.execution_client.clone()
-            }
+            Some((keys, settings)) if has_execution_client(keys) => settings.execution_client.clone(),
             _ => state.in_effect.execution_client.clone(),
         }
     }
@@ -106,8 +121,8 @@ impl SettingsHandle {
     pub fn set_waiting(&self, waits: bool) {
         let mut state = self.state();
         state.in_effect.wait_for_cluster = waits;
-        if waits && let Some((request, settings)) = state.unused.take() {
-            apply(&mut state.in_effect, &request, &settings);
+        if waits && let Some((keys, settings)) = state.unused.take() {
+            apply(&mut state.in_effect, &keys, &settings);
             self.0.changed.notify_waiters();
         }
     }
@@ -136,6 +151,26 @@ impl SettingsHandle {
     pub async fn change(&self, request: ChangeSettingsRequest) -> Result<SettingsReply, UiError> {
         let handle = self.clone();
         run_blocking(move || handle.change_now(request)).await
+    }
+
+    /// Every setting of the node, without secrets. `clusters`: handles of the clusters that have started.
+    pub async fn config(&self, target: ConfigTarget, clusters: Vec<Self>) -> Result<ConfigReply, UiError> {
+        let handle = self.clone();
+        run_blocking(move || {
+            let running = handle.running(&handle.state(), &clusters);
+            config::list(&handle.0.folder, &target, Some(&running))
+        })
+        .await
+    }
+
+    /// Changes any settings of the node or its clusters. They apply as with [`Self::change`].
+    pub async fn change_config(
+        &self,
+        request: ChangeConfigRequest,
+        clusters: Vec<Self>,
+    ) -> Result<ChangeConfigReply, UiError> {
+        let handle = self.clone();
+        run_blocking(move || handle.change_config_now(&request, &clusters)).await
     }
 
     /// Adds the imported or restored settings that the file lacks. Returns their names. A waiting node applies them at once.
@@ -178,39 +213,76 @@ impl SettingsHandle {
         let _turn = self.0.changing.lock().unwrap_or_else(PoisonError::into_inner);
         let settings = self.0.change(&request)?;
         let mut state = self.state();
-        // These disturb no duty.
-        state.in_effect.keep_awake = settings.keep_awake;
-        state.in_effect.battery_limit = settings.battery_limit;
-        if request.obol_api.is_some() {
-            state.in_effect.obol_api.clone_from(&settings.obol_api);
+        self.take_over(&mut state, keys_of(&request), &settings);
+        Ok(self.0.reply(&settings, &state.in_effect))
+    }
+
+    fn change_config_now(
+        &self,
+        request: &ChangeConfigRequest,
+        clusters: &[Self],
+    ) -> Result<ChangeConfigReply, UiError> {
+        let _turn = self.0.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let outcome = config::change(&self.0.folder, request)?;
+
+        let mut state = self.state();
+        if let Outcome::Saved { node_keys, node, .. } = &outcome {
+            let keys = node_keys.iter().copied().filter(|key| self.0.may_replace_value(key, node));
+            self.take_over(&mut state, keys.collect(), node);
         }
-        state.in_effect.check_updates = settings.check_updates;
-        state.in_effect.preview_releases = settings.preview_releases;
-        state.in_effect.explain_duties = settings.explain_duties;
+        let running = self.running(&state, clusters);
+        drop(state);
+
+        Ok(outcome.reply(config::list(&self.0.folder, &request.target, Some(&running))?))
+    }
+
+    /// Applies settings that have changed in the file, or keeps them until that disturbs no duty.
+    fn take_over(&self, state: &mut State, keys: Vec<&'static Key>, file: &Settings) {
+        let (at_once, mut later): (Vec<_>, Vec<_>) =
+            keys.into_iter().partition(|key| APPLIED_AT_ONCE.contains(&key.name));
+        apply(&mut state.in_effect, &at_once, file);
+
         if state.in_effect.wait_for_cluster {
-            apply(&mut state.in_effect, &request, &settings);
-            // Before the notification, because the node then stops waiting.
-            let reply = self.0.reply(&settings, &state.in_effect);
+            apply(&mut state.in_effect, &later, file);
             self.0.changed.notify_waiters();
-            Ok(reply)
-        } else {
-            if request.execution_client.is_some() {
-                self.0.execution_client_set.notify_one();
-            }
-            let before = state.unused.take().map(|(before, _)| before).unwrap_or_default();
-            state.unused = Some((both(before, request), settings.clone()));
-            Ok(self.0.reply(&settings, &state.in_effect))
+            return;
+        }
+
+        if has_execution_client(&later) {
+            self.0.execution_client_set.notify_one();
+        }
+        later.extend(state.unused.take().into_iter().flat_map(|(earlier, _)| earlier));
+        later.sort_by_key(|key| key.name);
+        later.dedup_by_key(|key| key.name);
+        state.unused = Some((later, file.clone()));
+    }
+
+    fn running(&self, state: &State, clusters: &[Self]) -> Running {
+        // A waiting node opens its clusters again after each change.
+        let started = if state.in_effect.wait_for_cluster { &[] } else { clusters };
+        // A cluster in the data directory itself has this very handle.
+        let with_own_file = started.iter().filter(|cluster| cluster.0.of_node.is_some());
+        Running {
+            node: state.in_effect.clone(),
+            overrides: self.0.overrides.clone(),
+            clusters: with_own_file.map(|cluster| (cluster.0.folder.clone(), cluster.in_effect())).collect(),
         }
     }
 }
 
-/// Applies the requested changes. All other values stay, including those from the command line.
-fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) {
-    fn set<A, T: Clone>(asked: &Option<A>, taken: &mut T, new: &T) {
-        if asked.is_some() {
-            taken.clone_from(new);
-        }
+/// Applies these settings of the file. All other values stay, including those from the command line.
+fn apply(in_effect: &mut Settings, keys: &[&Key], file: &Settings) {
+    for key in keys.iter().filter(|key| !READ_AT_START.contains(&key.name)) {
+        (key.copy)(in_effect, file);
     }
+}
+
+fn has_execution_client(keys: &[&Key]) -> bool {
+    keys.iter().any(|key| key.name == "execution-client")
+}
+
+/// The settings that a request of the app takes over from the file.
+fn keys_of(request: &ChangeSettingsRequest) -> Vec<&'static Key> {
     let ChangeSettingsRequest {
         cluster: _,
         beacon_nodes,
@@ -220,10 +292,9 @@ fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) 
         peers,
         relays,
         metrics,
-        // Already in effect.
         keep_awake: _,
         battery_limit: _,
-        obol_api: _,
+        obol_api,
         execution_client,
         check_updates: _,
         preview_releases: _,
@@ -233,46 +304,40 @@ fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) 
         gas_limit,
         ssv_ceremonies,
     } = request;
-    set(beacon_nodes, &mut taken.beacon_nodes, &new.beacon_nodes);
-    set(nickname, &mut taken.nickname, &new.nickname);
-    set(time_servers, &mut taken.time_servers, &new.time_servers);
-    set(listen, &mut taken.listen, &new.listen);
-    set(peers, &mut taken.peers, &new.peers);
-    set(relays, &mut taken.relays, &new.relays);
-    set(metrics, &mut taken.metrics, &new.metrics);
-    set(execution_client, &mut taken.execution_client, &new.execution_client);
-    set(builders, &mut taken.builders, &new.builders);
-    set(builder_urls, &mut taken.builder_urls, &new.builder_urls);
-    set(ssv_ceremonies, &mut taken.ssv, &new.ssv);
-    set(gas_limit, &mut taken.gas_limit, &new.gas_limit);
-}
-
-/// Merges two requests. The later one has priority.
-fn both(earlier: ChangeSettingsRequest, later: ChangeSettingsRequest) -> ChangeSettingsRequest {
-    ChangeSettingsRequest {
-        cluster: later.cluster.or(earlier.cluster),
-        beacon_nodes: later.beacon_nodes.or(earlier.beacon_nodes),
-        nickname: later.nickname.or(earlier.nickname),
-        time_servers: later.time_servers.or(earlier.time_servers),
-        listen: later.listen.or(earlier.listen),
-        peers: later.peers.or(earlier.peers),
-        relays: later.relays.or(earlier.relays),
-        metrics: later.metrics.or(earlier.metrics),
-        keep_awake: later.keep_awake.or(earlier.keep_awake),
-        battery_limit: later.battery_limit.or(earlier.battery_limit),
-        obol_api: later.obol_api.or(earlier.obol_api),
-        execution_client: later.execution_client.or(earlier.execution_client),
-        check_updates: later.check_updates.or(earlier.check_updates),
-        preview_releases: later.preview_releases.or(earlier.preview_releases),
-        explain_duties: later.explain_duties.or(earlier.explain_duties),
-        builders: later.builders.or(earlier.builders),
-        builder_urls: later.builder_urls.or(earlier.builder_urls),
-        ssv_ceremonies: later.ssv_ceremonies.or(earlier.ssv_ceremonies),
-        gas_limit: later.gas_limit.or(earlier.gas_limit),
-    }
+    let requested = [
+        ("beacon-nodes", beacon_nodes.is_some()),
+        ("nickname", nickname.is_some()),
+        ("time-servers", time_servers.is_some()),
+        ("listen", listen.is_some()),
+        ("peers", peers.is_some()),
+        ("relays", relays.is_some()),
+        ("metrics", metrics.is_some()),
+        ("obol-api", obol_api.is_some()),
+        ("execution-client", execution_client.is_some()),
+        ("builders", builders.is_some()),
+        ("builder-urls", builder_urls.is_some()),
+        ("gas-limit", gas_limit.is_some()),
+        ("ssv.ceremonies", ssv_ceremonies.is_some()),
+        // No option sets these, so the file always decides.
+        ("keep-awake", true),
+        ("battery-limit", true),
+        ("check-updates", true),
+        ("preview-releases", true),
+        ("explain-duties", true),
+    ];
+    KEYS.iter().filter(|key| requested.contains(&(key.name, true))).collect()
 }
 
 impl Inner {
+    /// Whether the file's new value may replace the one in effect. An option gives way only to a value that the owner
+    /// has set, and never if it decides who signs or a safety check.
+    fn may_replace_value(&self, key: &Key, file: &Settings) -> bool {
+        if !self.overrides.contains_key(key.name) {
+            return true;
+        }
+        !config::is_always_risky(key) && (key.read)(file) != (key.read)(&Settings::default())
+    }
+
     fn reply(&self, settings: &Settings, in_effect: &Settings) -> SettingsReply {
         let is_given = |(name, value): &(String, Value)| self.given.get(name) == Some(value);
         let (given, changed): (Vec<_>, Vec<_>) =

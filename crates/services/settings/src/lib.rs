@@ -4,6 +4,7 @@
 //! settings, testnet   the values, and how the file is read
 //! check               checks before a start
 //! file                changes of the file
+//! keys, config        every setting by its name, for `hearth config`
 //! handle              settings of a running node, shown and changed
 //! display             names of validators and links to an explorer, in the same file
 //! portable            settings that a backup takes to another computer
@@ -14,11 +15,13 @@
 //! Invariants: A change keeps the comments and the other values of the file. No reply contains a secret.
 
 mod check;
+pub mod config;
 mod display;
 mod file;
 #[doc(hidden)]
 pub mod fuzz;
 mod handle;
+pub mod keys;
 pub mod obol_relays;
 pub mod portable;
 mod settings;

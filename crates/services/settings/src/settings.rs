@@ -27,6 +27,7 @@ pub use size::{TooLarge, check_size, first_faults};
 pub use ssv::{PrivateSsvNetwork, SsvSettings};
 use thiserror::Error;
 pub use values::line_of;
+pub(crate) use values::syntax_error;
 
 use crate::testnet::Testnet;
 
@@ -134,6 +135,9 @@ pub struct Settings {
     /// Whether a temporary demo has started the node. Not in the file.
     #[serde(skip)]
     pub in_demo: bool,
+    /// Keys that the command line or the environment has set, even if to the file's value. Not in the file.
+    #[serde(skip)]
+    pub set_by_options: Vec<&'static str>,
 }
 
 /// Default charge at which the clusters stop. The system still has time to shut down.
@@ -189,6 +193,7 @@ impl Default for Settings {
             wait_for_cluster: false,
             mode: hearth_model::mode::Mode::Unknown,
             in_demo: false,
+            set_by_options: Vec::new(),
         }
     }
 }
@@ -277,6 +282,11 @@ impl Settings {
         if !own.beacon_nodes.is_empty() && own.beacon_nodes != self.beacon_nodes {
             tracing::warn!(folder = %folder.display(), "ignoring beacon nodes in cluster settings");
         }
+        Ok(self.with_cluster(own))
+    }
+
+    /// Same as [`Self::of_cluster`], with the settings of the cluster's file.
+    pub(crate) fn with_cluster(&self, own: Self) -> Self {
         let nickname = if own.nickname.is_empty() { self.nickname.clone() } else { own.nickname };
         let settings = Self {
             listen: own.listen,
@@ -299,7 +309,7 @@ impl Settings {
             no_verify: own.no_verify || self.no_verify,
             ..self.clone()
         };
-        Ok(settings.isolated_in_practice())
+        settings.isolated_in_practice()
     }
 
     /// Address of the validator API.

@@ -46,6 +46,7 @@ mod transactions;
 
 pub use ceremony_server::{SeatSigner, run_ssv_operator};
 pub use error::OperatorError;
+pub use hearth_ssv_gossip::{read_boot_node, read_peer};
 pub use home_seat::{HomeSeat, SeatOperator, SeatSource, SeatStanding};
 pub use key_file::{KeyFileError, OperatorKeyFile};
 pub use registry::select_roster;

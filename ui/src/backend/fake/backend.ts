@@ -206,6 +206,11 @@ export class FakeBackend implements Backend {
     client_log: ({ layer, lines }) => ({ lines: clientLog(layer).slice(-lines) }),
     settings: () => this.#settings(),
     change_settings: (request) => this.#change(request),
+    // Only the command line uses these two.
+    config: () => ({ settings: [], running: true, problems: [] }),
+    change_config: () => {
+      throw new Failure(refused);
+    },
     update: ({ choice }) => {
       this.world.updates = decide(this.world.updates, choice, this.clock.now());
       this.#publish();

@@ -1,18 +1,23 @@
-//! `hearth config` and `hearth config skip`: the choices of the setup, without a window.
+//! `hearth config skip`, and the earlier command for the four settings of the setup.
 
 use std::process::ExitCode;
 
+use anyhow::Context;
 use clap::{Args, ValueEnum};
-use hearth_api::settings::{ChangeSettingsRequest, NodeSettings, SettingsReply, SettingsRequest};
+use hearth_api::settings::{ConfigEdit, ConfigReply, PeerAddresses, SettingsReply, SettingsRequest};
 use hearth_api::setup::{SetupStepKind, SkipStepRequest};
+use hearth_settings::Settings;
+use hearth_settings::config::has_secret;
+use hearth_settings::keys::Kind;
 
+use super::store::Store;
+use super::text;
+use crate::given::FreeText;
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
-use crate::given::FreeText;
-use crate::output;
+use crate::output::{self, print_json};
 
-/// Options of `hearth config`.
+/// Options of the earlier command.
 #[derive(Args)]
 pub(crate) struct Arguments {
     /// Name that the other operators see.
@@ -24,7 +29,7 @@ pub(crate) struct Arguments {
     /// Execution client, for contract wallets and SSV Network. An empty text removes it.
     #[arg(long, value_name = "URL")]
     execution_client: Option<String>,
-    /// Addresses to listen on for other operators, such as 0.0.0.0:3610. A cluster in its own folder needs --cluster.
+    /// Addresses to listen on for other operators, such as 0.0.0.0:3610. With several clusters, add --cluster.
     #[arg(long, num_args = 1.., value_name = "IP:PORT")]
     listen: Option<Vec<String>>,
     #[command(flatten)]
@@ -69,51 +74,84 @@ impl Step {
     }
 }
 
+impl Arguments {
+    /// The settings of this command, each with the value of its option.
+    fn options(&self) -> [(&'static str, Option<String>); 4] {
+        let joined = |values: &Option<Vec<String>>| values.as_ref().map(|values| values.join(" "));
+        [
+            ("nickname", self.nickname.clone()),
+            ("beacon-nodes", joined(&self.beacon_node)),
+            ("execution-client", self.execution_client.clone()),
+            ("listen", joined(&self.listen)),
+        ]
+    }
+}
+
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
-        let mut node = arguments.node.connect_for_setup().await?;
-        let cluster = arguments.which.of(&mut node).await?;
-        let change = ChangeSettingsRequest {
-            nickname: arguments.nickname.clone(),
-            beacon_nodes: arguments.beacon_node.clone(),
-            execution_client: arguments.execution_client.clone(),
-            listen: arguments.listen.clone(),
-            ..ChangeSettingsRequest::default()
+        let client = arguments.node.connect_for_setup().await?;
+        let mut store = Store::new(arguments.node.socket_folder(), Some(client));
+        store.choose(&arguments.which).await?;
+
+        let edit = |(key, value): (&str, Option<String>)| {
+            Some(ConfigEdit { key: key.to_owned(), value: Some(value?.as_str().into()) })
         };
-        let reply = if change == ChangeSettingsRequest::default() {
-            node.settings(SettingsRequest { cluster }).await?
-        } else {
-            node.change_settings(ChangeSettingsRequest { cluster, ..change }).await?
-        };
+        let edits: Vec<_> = arguments.options().into_iter().filter_map(edit).collect();
+        warn_of_secrets(arguments);
+
+        // Scripts rely on this command never asking.
+        let mut config =
+            if edits.is_empty() { store.list().await? } else { store.change(&edits, true).await?.config };
+
         if arguments.node.json {
-            print_json(&reply);
-        } else {
-            output::line(text(&reply, &arguments.node));
+            print_json(&settings_reply(&mut store, &arguments.which, &config).await?);
+            return Ok(ExitCode::SUCCESS);
         }
+
+        let keys = arguments.options().map(|(key, _)| key);
+        let has_several = store.cluster().is_none();
+        config
+            .settings
+            .retain(|entry| keys.contains(&entry.key.as_str()) && !(has_several && entry.cluster.is_some()));
+        output::verbatim(format!("{}\n\n{}", text::table(&config.settings), text::files(&store, &config)));
+        for note in text::notes(&config, false) {
+            output::line(note);
+        }
+        text::warn_of_problems(&config);
         Ok(ExitCode::SUCCESS)
     })
 }
 
-fn text(reply: &SettingsReply, node: &NodeArguments) -> String {
-    let NodeSettings { nickname, beacon_nodes, execution_client, listen, .. } = &reply.settings;
-    let row = |name: &str, value: &str| {
-        format!("  {name:<18}{}", output::plain(if value.is_empty() { "not set" } else { value }))
-    };
-    let mut lines = vec![
-        row("nickname", nickname),
-        row("beacon-nodes", &beacon_nodes.join(", ")),
-        row("execution-client", execution_client.as_deref().unwrap_or_default()),
-        row("listen", &listen.join(", ")),
-        format!("\nAll settings are in {}.", reply.file),
-    ];
-    if !reply.command_line.is_empty() {
-        let names = reply.command_line.join(", ").replace('_', "-");
-        lines.push(format!("The command that has started the node overrides: {names}."));
+fn warn_of_secrets(arguments: &Arguments) {
+    for (key, value) in arguments.options() {
+        if key != "nickname" && value.is_some_and(|value| has_secret(Kind::Urls, &value)) {
+            output::stderr_line(format!(
+                "Warning: other users can see a secret on the command line. For a hidden prompt: `hearth config set {key}`"
+            ));
+        }
     }
-    if reply.restart_needed {
-        lines.push(format!("The node uses the changes after a restart: {}", node.command("hearth restart")));
+}
+
+/// The JSON of this command. Without `--cluster`, it has the node's settings with those of its only cluster.
+async fn settings_reply(
+    store: &mut Store,
+    which: &ClusterArguments,
+    config: &ConfigReply,
+) -> anyhow::Result<SettingsReply> {
+    let chosen = if which.cluster.is_some() { store.cluster().and_then(|cluster| cluster.id) } else { None };
+    let client = store.client.as_mut().context("the node isn't running")?;
+    let mut reply = client.settings(SettingsRequest { cluster: chosen }).await?;
+
+    let only = store.cluster().filter(|cluster| chosen.is_none() && cluster.directory_name().is_some());
+    if let Some(own) = only.and_then(|cluster| Settings::load(&cluster.directory).ok()) {
+        let peers = own.peers.into_iter().map(|(number, addresses)| PeerAddresses { number, addresses });
+        reply.settings.listen = own.listen;
+        reply.settings.peers = peers.collect();
+        reply.settings.gas_limit = own.gas_limit;
+        reply.command_line.retain(|field| field != "listen" && field != "peers");
+        reply.restart_needed |= config.settings.iter().any(|entry| entry.restart_needed);
     }
-    lines.join("\n")
+    Ok(reply)
 }
 
 pub(crate) fn skip(SkipArguments { step, undo, node }: &SkipArguments) -> anyhow::Result<ExitCode> {
@@ -123,8 +161,9 @@ pub(crate) fn skip(SkipArguments { step, undo, node }: &SkipArguments) -> anyhow
         if node.json {
             print_json(&reply);
         } else {
-            let effect = if *undo { "The step is open again." } else { "The step returns as a task." };
-            output::line(format!("{effect} For the next one: {}", node.command("hearth status")));
+            let effect =
+                if *undo { "The step is open again." } else { "Skipped. The step will come back as a task." };
+            output::line(format!("{effect} For the next step: hearth status"));
         }
         Ok(ExitCode::SUCCESS)
     })

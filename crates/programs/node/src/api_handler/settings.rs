@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use hearth_api::commands::{
-    ChangeDisplayRequest, ChangeSettingsRequest, DisplayRequest, DisplaySettings, FindBeaconsReply,
-    FindBeaconsRequest, PlanConsolidationRequest, SearchHomeReply, SearchHomeRequest, SettingsCommands,
-    SettingsReply, SettingsRequest, SetupChoiceReply, SkipStepRequest,
+    ChangeConfigReply, ChangeConfigRequest, ChangeDisplayRequest, ChangeSettingsRequest, ConfigReply,
+    ConfigRequest, DisplayRequest, DisplaySettings, FindBeaconsReply, FindBeaconsRequest,
+    PlanConsolidationRequest, SearchHomeReply, SearchHomeRequest, SettingsCommands, SettingsReply,
+    SettingsRequest, SetupChoiceReply, SkipStepRequest,
 };
 use hearth_api::error::UiError;
 use hearth_runtime::UpdateTrial;
@@ -43,6 +44,15 @@ impl SettingsCommands for SettingsHandler {
     async fn change_settings(&self, request: ChangeSettingsRequest) -> Result<SettingsReply, UiError> {
         settings_may_change(&self.update_trial)?;
         self.clusters.settings(request.cluster)?.unwrap_or_else(|| self.settings.clone()).change(request).await
+    }
+
+    async fn config(&self, request: ConfigRequest) -> Result<ConfigReply, UiError> {
+        self.settings.config(request.target, self.clusters.all_settings()).await
+    }
+
+    async fn change_config(&self, request: ChangeConfigRequest) -> Result<ChangeConfigReply, UiError> {
+        settings_may_change(&self.update_trial)?;
+        self.settings.change_config(request, self.clusters.all_settings()).await
     }
 
     async fn skip_step(&self, request: SkipStepRequest) -> Result<SetupChoiceReply, UiError> {

@@ -135,6 +135,11 @@ pub(super) fn faults_of_form(text: &str) -> Vec<String> {
     first_faults(table.get_ref().keys().filter_map(fault))
 }
 
+/// Place and reason of the first syntax error in a text. It quotes no value.
+pub(crate) fn syntax_error(text: &str) -> String {
+    faults_of_form(text).into_iter().next().unwrap_or_default()
+}
+
 /// Line number of a position in a text, from 1.
 pub fn line_of(text: &str, at: usize) -> usize {
     text.bytes().take(at).filter(|byte| *byte == b'\n').count().saturating_add(1)

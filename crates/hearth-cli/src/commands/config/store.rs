@@ -1,0 +1,262 @@
+//! The way to a node's settings: through the node while it runs, and otherwise through its files.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::client::Client;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::message::Role;
+use hearth_api::settings::{
+    ChangeConfigReply, ChangeConfigRequest, ChangeSettingsRequest, ConfigEdit, ConfigReply, ConfigRequest,
+    ConfigTarget,
+};
+use hearth_files::state::{StateFile, UPDATES};
+use hearth_home::folder::{DataFolder, node_above};
+use hearth_settings::config::{as_settings_request, change_files, list_files};
+use hearth_settings::keys::{Key, KeyPath, Scope};
+use hearth_ssv_node::{read_boot_node, read_peer};
+use hearth_text::text;
+use hearth_types::typed::items;
+use hearth_update::Memory;
+
+use super::clusters::{self, Cluster};
+use crate::data_folder::has_node;
+use crate::failure::Coded;
+use crate::node::NodeArguments;
+use crate::node::which::ClusterArguments;
+use crate::output;
+
+pub(super) struct Store {
+    home: PathBuf,
+    /// `None`: the node is stopped.
+    pub(super) client: Option<Client>,
+    pub(super) clusters: Vec<Cluster>,
+    target: ConfigTarget,
+}
+
+impl Store {
+    /// Errors: the data directory has no node. Settings alone would create one.
+    pub(super) async fn open(
+        node: &NodeArguments,
+        which: &ClusterArguments,
+        node_file: bool,
+    ) -> anyhow::Result<Self> {
+        let directory = node.socket_folder();
+        let above = node_above(&directory).filter(|home| has_node(home) && has_node(&directory));
+        let client = match &above {
+            Some(home) => Client::connect(home, Role::Cli).await,
+            None => node.connect_for_setup().await,
+        };
+        let client = match client {
+            Err(error) if error.code == ErrorCode::NotRunning && has_node(&directory) => None,
+            client => Some(client?),
+        };
+
+        let mut store = Self::new(above.clone().unwrap_or_else(|| directory.clone()), client);
+        if node_file {
+            store.target = ConfigTarget::Node;
+        } else if above.is_some() && which.cluster.is_none() {
+            let name = std::path::absolute(&directory)?.file_name().unwrap_or_default().to_owned();
+            store.target = ConfigTarget::Cluster(name.to_string_lossy().into_owned());
+        } else {
+            store.choose(which).await?;
+        }
+        Ok(store)
+    }
+
+    pub(super) fn new(home: PathBuf, client: Option<Client>) -> Self {
+        Self { clusters: Cluster::all_in(&home), home, client, target: ConfigTarget::Automatic }
+    }
+
+    pub(super) fn home(&self) -> &Path {
+        &self.home
+    }
+
+    /// Applies `--cluster`.
+    pub(super) async fn choose(&mut self, which: &ClusterArguments) -> Result<(), UiError> {
+        let Some(wanted) = &which.cluster else { return Ok(()) };
+        if let Some(cluster) = clusters::find(&self.clusters, wanted) {
+            self.target = cluster.target.clone();
+            return Ok(());
+        }
+
+        let Some(client) = &mut self.client else {
+            return Err(UiError::value_refused(match self.clusters.as_slice() {
+                [] => "This node has no cluster yet. Leave out --cluster.".to_owned(),
+                all => format!("--cluster must name one of this node's clusters: {}.", clusters::choices(all)),
+            }));
+        };
+        // An SSV committee has no directory, and uses the node's settings.
+        let id = which.of(client).await?;
+        let cluster = self.clusters.iter().find(|cluster| cluster.id == id);
+        self.target = cluster.map_or(ConfigTarget::Node, |cluster| cluster.target.clone());
+        Ok(())
+    }
+
+    /// The cluster whose own settings the command means: the chosen one, or else the only one.
+    pub(super) fn cluster(&self) -> Option<&Cluster> {
+        match (&self.target, self.clusters.as_slice()) {
+            (ConfigTarget::Automatic, [only]) => Some(only),
+            (target, all) => all.iter().find(|cluster| cluster.target == *target),
+        }
+    }
+
+    /// Refuses a setting that each cluster has for itself, if it's unclear which cluster is meant.
+    pub(super) fn require_cluster(&self, key: &Key) -> Result<(), Coded> {
+        if key.scope != Scope::Cluster || self.target != ConfigTarget::Automatic || self.clusters.len() < 2 {
+            return Ok(());
+        }
+
+        let choices = clusters::choices(&self.clusters);
+        let message = format!(
+            "Each cluster has its own {} setting. Add --cluster with one of these: {choices}.",
+            key.name
+        );
+        Err(Coded::new("cluster_required", message))
+    }
+
+    pub(super) async fn list(&mut self) -> Result<ConfigReply, UiError> {
+        let Some(client) = &mut self.client else { return list_files(&self.home, &self.target) };
+        match client.config(ConfigRequest { target: self.target.clone() }).await {
+            Err(error) if error.code == ErrorCode::UnknownCommand => {
+                output::stderr_line(
+                    "Your node is running an older version, so these are the saved values. Its command line may override them.",
+                );
+                list_files(&self.home, &self.target)
+            }
+            reply => reply,
+        }
+    }
+
+    pub(super) async fn change(
+        &mut self,
+        edits: &[ConfigEdit],
+        confirmed: bool,
+    ) -> anyhow::Result<ChangeConfigReply> {
+        for edit in edits {
+            self.check(edit)?;
+        }
+
+        let request = ChangeConfigRequest { target: self.target.clone(), edits: edits.to_vec(), confirmed };
+        let Some(client) = &mut self.client else {
+            let _locked = DataFolder::open(&self.home)?;
+            refuse_during_update(&self.home)?;
+            return Ok(change_files(&self.home, &request)?);
+        };
+        match client.change_config(request.clone()).await {
+            Err(error) if error.code == ErrorCode::UnknownCommand => {
+                Ok(self.change_older_node(&request).await?.ok_or(error)?)
+            }
+            reply => Ok(reply?),
+        }
+    }
+
+    /// The checks of a start that need more than the settings: the cluster lock, or SSV's address formats.
+    fn check(&self, edit: &ConfigEdit) -> anyhow::Result<()> {
+        let Ok(path) = KeyPath::parse(&edit.key) else { return Ok(()) };
+        self.require_cluster(path.key)?;
+        let Some(typed) = &edit.value else { return Ok(()) };
+
+        let mut values = items([typed.reveal()]);
+        values.retain(|value| value != "off");
+        let refuse =
+            |form: &str| Err(UiError::value_refused(format!("Invalid value for {}: {form}", edit.key)).into());
+        match path.key.name {
+            "peers" => {
+                let number = path.part.and_then(|part| part.trim().parse().ok());
+                let checked = self.cluster().zip(number).map(|(cluster, number)| cluster.check_peer(number));
+                Ok(checked.unwrap_or(Ok(()))?)
+            }
+            "ssv.peers" if values.iter().any(|peer| read_peer(peer).is_err()) => {
+                refuse("each peer is a multiaddr such as /ip4/192.0.2.20/tcp/13001/p2p/16Uiu2…")
+            }
+            "ssv.boot-nodes" if values.iter().any(|record| read_boot_node(record).is_err()) => {
+                refuse("each boot node is an ENR with a UDP address.")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Changes the few settings that an earlier version can change while it runs. `None`: it can't make this change.
+    async fn change_older_node(
+        &mut self,
+        request: &ChangeConfigRequest,
+    ) -> Result<Option<ChangeConfigReply>, UiError> {
+        let Some(mut change) = as_settings_request(&request.edits) else { return Ok(None) };
+        // It wouldn't ask for a confirmation.
+        let turns_off = change.execution_client.as_deref() == Some("")
+            || [&change.beacon_nodes, &change.time_servers].contains(&&Some(Vec::new()));
+        if turns_off && !request.confirmed {
+            return Ok(None);
+        }
+
+        let cluster = self.cluster().and_then(|cluster| cluster.id);
+        let own = ChangeSettingsRequest { cluster, listen: change.listen.take(), ..Default::default() };
+        if self.target != ConfigTarget::Automatic {
+            change.cluster = cluster;
+        }
+
+        let Some(client) = &mut self.client else { return Ok(None) };
+        let mut changed_files = Vec::new();
+        let mut restart_needed = false;
+        for change in [change, own] {
+            if change != (ChangeSettingsRequest { cluster: change.cluster, ..Default::default() }) {
+                let reply = client.change_settings(change).await?;
+                restart_needed |= reply.restart_needed;
+                changed_files.push(reply.file);
+            }
+        }
+        changed_files.dedup();
+
+        let mut config = ConfigReply { running: true, ..list_files(&self.home, &self.target)? };
+        for entry in &mut config.settings {
+            entry.restart_needed = restart_needed && request.edits.iter().any(|edit| edit.key == entry.key);
+        }
+        Ok(Some(ChangeConfigReply { unconfirmed: Vec::new(), changed_files, config }))
+    }
+}
+
+/// Settings are frozen while an update can be undone, because the earlier version may not know them (ADR 28).
+fn refuse_during_update(home: &Path) -> Result<(), UiError> {
+    let memory: Memory = StateFile::new(home, UPDATES).read_or_default().unwrap_or_default();
+    // The node's binary needn't be this one.
+    let Some(replacement) = memory.replacement.filter(|replacement| replacement.program.exists()) else {
+        return Ok(());
+    };
+
+    Err(UiError {
+        message: text!("update.onTrial.message"),
+        remedy: format!(
+            "Start your node, and try again after about 20 minutes. Until version {} has proven itself, Hearth may go \
+             back to {}, which might not know the new settings.",
+            replacement.to, replacement.from
+        ),
+        ..UiError::new(ErrorCode::NotReady, None)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_update::{Before, Disk, ProgramFiles, Replacement, this_version};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn settings_of_a_stopped_node_are_frozen_during_an_update() {
+        let home = tempfile::tempdir().unwrap();
+        let program = home.path().join("hearth");
+        std::fs::write(&program, "").unwrap();
+        let files = ProgramFiles::new(program.clone(), home.path(), Disk::default());
+        let versions = (this_version(), this_version());
+        let replacement = Some(Replacement::new(program, versions, Vec::new(), Before::default(), 0));
+        let edits = [ConfigEdit { key: "nickname".into(), value: Some("Maya".into()) }];
+        let mut store = Store::new(home.path().to_owned(), None);
+
+        files.save(&Memory { replacement, ..Memory::default() }).unwrap();
+        let refused = store.change(&edits, true).await.unwrap_err();
+        assert_eq!(refused.downcast::<UiError>().unwrap().code, ErrorCode::NotReady);
+        assert!(!home.path().join("settings.toml").exists());
+
+        files.save(&Memory::default()).unwrap();
+        assert_eq!(store.change(&edits, true).await.unwrap().changed_files.len(), 1);
+    }
+}

@@ -1,0 +1,182 @@
+//! Settings files, read one setting at a time so that an invalid one can be repaired.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use hearth_home::folder::{cluster_folders, refuse_newer};
+use hearth_model::error::{ErrorCode, UiError};
+use hearth_model::settings::{ConfigProblem, ConfigTarget};
+use serde::Deserialize;
+use toml::{Table, Value};
+
+use super::secrets::without_quoted_secrets;
+use crate::check::reasons;
+use crate::keys::{KeyPath, suggest};
+use crate::settings::{FILE_NAME, Settings, read_text, syntax_error};
+
+/// The only table whose parts are settings of their own.
+pub(super) const SSV: &str = "ssv";
+
+/// The files that a request means.
+pub(super) struct Files {
+    pub(super) node: SettingsFile,
+    pub(super) clusters: Vec<SettingsFile>,
+    /// Whether the data directory itself is one of the clusters that the request means.
+    pub(super) node_is_cluster: bool,
+}
+
+impl Files {
+    pub(super) fn read(home: &Path, target: &ConfigTarget) -> Result<Self, UiError> {
+        let mut folders =
+            cluster_folders(home).map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
+        match target {
+            ConfigTarget::Automatic => {}
+            ConfigTarget::Node => folders = vec![home.to_owned()],
+            ConfigTarget::Cluster(name) => {
+                folders.retain(|folder| folder != home && directory_name(folder) == *name);
+                if folders.is_empty() {
+                    return Err(UiError::value_refused("This node has no such cluster."));
+                }
+            }
+        }
+
+        let node_is_cluster = folders.iter().any(|folder| folder == home);
+        let clusters = folders.iter().filter(|folder| *folder != home);
+        let clusters = clusters.map(|folder| SettingsFile::read(folder, Some(directory_name(folder))));
+        Ok(Self {
+            node: SettingsFile::read(home, None)?,
+            clusters: clusters.collect::<Result<_, _>>()?,
+            node_is_cluster,
+        })
+    }
+
+    pub(super) fn has_several_clusters(&self) -> bool {
+        self.clusters.len() + usize::from(self.node_is_cluster) > 1
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &SettingsFile> {
+        std::iter::once(&self.node).chain(&self.clusters)
+    }
+}
+
+fn directory_name(folder: &Path) -> String {
+    folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// One `settings.toml`.
+#[derive(Clone)]
+pub(super) struct SettingsFile {
+    pub(super) folder: PathBuf,
+    /// Name of the directory in `clusters/`. `None`: this is the node's file.
+    pub(super) cluster: Option<String>,
+    pub(super) text: String,
+    table: Table,
+    /// Its settings. A malformed one has its default.
+    pub(super) settings: Settings,
+    pub(super) problems: Vec<ConfigProblem>,
+}
+
+impl SettingsFile {
+    fn read(folder: &Path, cluster: Option<String>) -> Result<Self, UiError> {
+        refuse_newer(folder).map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
+        let text = match read_text(folder) {
+            Ok(text) => text,
+            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
+            Err(error) => {
+                let details = format!("{}: {error}", folder.join(FILE_NAME).display());
+                return Err(UiError::because(ErrorCode::Unreadable, details));
+            }
+        };
+        Self::parse(folder, cluster, text)
+    }
+
+    /// This file with another text.
+    pub(super) fn with_text(&self, text: String) -> Result<Self, UiError> {
+        Self::parse(&self.folder, self.cluster.clone(), text)
+    }
+
+    /// Applies the parser and the checks of a node's start to each setting alone.
+    fn parse(folder: &Path, cluster: Option<String>, text: String) -> Result<Self, UiError> {
+        let path = folder.join(FILE_NAME);
+        let Ok(table) = text.parse::<Table>() else {
+            return Err(UiError {
+                message: format!("{} isn't valid TOML ({}).", path.display(), syntax_error(&text)),
+                remedy: "Correct that line in a text editor.".to_owned(),
+                ..UiError::new(ErrorCode::Unreadable, None)
+            });
+        };
+
+        let mut readable = Table::new();
+        let mut problems = Vec::new();
+        for (key, value) in split_into_settings(&table) {
+            let mut alone = Table::new();
+            insert(&mut alone, &key, value.clone());
+            let reasons = match Settings::deserialize(alone) {
+                Ok(settings) => {
+                    insert(&mut readable, &key, value.clone());
+                    reasons(&settings)
+                }
+                Err(error) => vec![describe_malformed(&key.join("."), &error)],
+            };
+            problems.extend(reasons.iter().map(|reason| ConfigProblem {
+                key: key.join("."),
+                reason: without_quoted_secrets(reason),
+                file: path.display().to_string(),
+                cluster: cluster.clone(),
+            }));
+        }
+
+        let settings = Settings::deserialize(readable).unwrap_or_default();
+        Ok(Self { folder: folder.to_owned(), cluster, text, table, settings, problems })
+    }
+
+    pub(super) fn path(&self) -> String {
+        self.folder.join(FILE_NAME).display().to_string()
+    }
+
+    /// Value at a dotted name, whether or not that's a valid setting.
+    pub(super) fn get(&self, name: &str) -> Option<&Value> {
+        let mut parts = name.split('.');
+        let first = self.table.get(parts.next()?)?;
+        parts.try_fold(first, |value, part| value.get(part))
+    }
+
+    pub(super) fn problem_with(&self, key: &str) -> Option<&ConfigProblem> {
+        self.problems.iter().find(|problem| problem.key == key)
+    }
+}
+
+fn split_into_settings(table: &Table) -> Vec<(Vec<&str>, &Value)> {
+    let mut settings = Vec::new();
+    for (name, value) in table {
+        match value {
+            Value::Table(parts) if name == SSV => {
+                settings.extend(parts.iter().map(|(part, value)| (vec![SSV, part.as_str()], value)));
+            }
+            _ => settings.push((vec![name.as_str()], value)),
+        }
+    }
+    settings
+}
+
+fn insert(table: &mut Table, key: &[&str], value: Value) {
+    match key {
+        [] => {}
+        [name] => drop(table.insert((*name).to_owned(), value)),
+        [name, rest @ ..] => {
+            if let Value::Table(inner) = table.entry(*name).or_insert_with(|| Table::new().into()) {
+                insert(inner, rest, value);
+            }
+        }
+    }
+}
+
+fn describe_malformed(key: &str, error: &toml::de::Error) -> String {
+    if key == SSV || KeyPath::parse(key).is_ok() {
+        return error.message().trim_end().to_owned();
+    }
+    match suggest(key) {
+        Some(known) => format!("there's no such setting. The closest one is {known}"),
+        None => "there's no such setting".to_owned(),
+    }
+}

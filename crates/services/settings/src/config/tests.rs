@@ -1,0 +1,315 @@
+use std::fs;
+use std::path::PathBuf;
+
+use hearth_model::error::ErrorCode;
+use hearth_model::settings::{ConfigEdit, ConfigEntry, ConfigSource};
+use serde_json::json;
+use tempfile::TempDir;
+
+use super::*;
+use crate::keys::{KEYS, Kind, Scope};
+use crate::{FILE_NAME, Settings, SettingsHandle, check_settings};
+
+const ACCOUNT: &str = "0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed";
+
+/// A key and a value for a setting, other than its default.
+fn example(key: &str) -> (String, String) {
+    let value = match key {
+        "peers" => return ("peers.2".into(), "a.example:1, b.example:2".into()),
+        "labels" => return (format!("labels.0x{}", "8d".repeat(48)), "Our family".into()),
+        "ssv.network" => &format!("chain-id=7 domain=0x00000077 contract={ACCOUNT} first-block=0"),
+        "testnet" => "name=ours fork-version=0x10000038 chain-id=7 genesis-timestamp=1",
+        "beacon-nodes" | "relays" | "builder-urls" => "https://a.example,https://b.example https://c.example",
+        "execution-client" | "obol-api" | "ssv.directory" => "https://a.example/v1",
+        "listen" | "metrics" | "validator-api" | "ssv.listen" | "ssv.ceremonies" => "127.0.0.1:4001",
+        "quic" | "map-ports" | "keep-awake" | "check-updates" | "private-key-file-lock" => "false",
+        "builders" | "early-votes" | "preview-releases" | "no-verify" => "on",
+        "nickname" | "graffiti" | "ssv.peers" | "ssv.boot-nodes" => "Maya",
+        "gas-limit" | "trusted-payment-gwei" => "60,000,000",
+        "battery-limit" | "ssv.discovery-port" => "0",
+        "if-leader-differs" => "follow",
+        "time-servers" => "off",
+        "validator-api-token" => "hunter2-hunter2-hunter2",
+        "explain-duties" => "never",
+        "explorer" => "dora",
+        "ssv-owners" => ACCOUNT,
+        "ssv.public-ip" => "192.0.2.1",
+        _ => panic!("add an example for {key}"),
+    };
+    (key.into(), value.into())
+}
+
+#[test]
+fn every_setting_is_set_listed_and_unset() {
+    for key in KEYS {
+        let home = Home::new("");
+        let default = home.entry(key.name);
+        assert_eq!(default.source, ConfigSource::Default, "{}", key.name);
+
+        let (name, value) = example(key.name);
+        home.set(&name, &value).unwrap();
+        let loaded = Settings::load(home.path()).unwrap();
+        check_settings(&loaded, home.path()).unwrap();
+        let entry = home.entry(key.name);
+        assert!(entry.value != default.value && entry.source == ConfigSource::NodeFile, "{entry:?}");
+
+        let mut copied = Settings::default();
+        (key.copy)(&mut copied, &loaded);
+        assert_eq!(copied, loaded, "{}", key.name);
+
+        // A start keeps a copy, which must not bring the last setting of the file back.
+        Settings::keep_copy(home.path());
+        home.unset(key.name).unwrap();
+        assert_eq!(Settings::load(home.path()).unwrap(), Settings::default(), "{}", key.name);
+    }
+}
+
+#[test]
+fn scope_of_every_setting_matches_what_a_cluster_uses() {
+    for key in KEYS {
+        let home = Home::new("");
+        let (name, value) = example(key.name);
+        home.set(&name, &value).unwrap();
+        let changed = Settings::load(home.path()).unwrap();
+
+        let has_effect = |node: &Settings, own: &Settings| {
+            (key.read)(&node.with_cluster(own.clone())) == (key.read)(&changed)
+        };
+        let default = Settings::default();
+        let scope = match (has_effect(&changed, &default), has_effect(&default, &changed)) {
+            (true, true) => Scope::Both,
+            (true, false) => Scope::Node,
+            (false, _) => Scope::Cluster,
+        };
+        assert_eq!(key.scope, scope, "{}", key.name);
+    }
+}
+
+#[test]
+fn changes_of_the_signer_or_a_safety_check_wait_for_a_confirmation() {
+    let mut asked = [Vec::new(), Vec::new()];
+    for key in KEYS {
+        let home = Home::new("");
+        let (name, value) = example(key.name);
+        for (asked, value) in asked.iter_mut().zip([Some(value.as_str()), None]) {
+            let before = home.text();
+            let request = ChangeConfigRequest { confirmed: false, ..request(&name, value) };
+            if !change_files(home.path(), &request).unwrap().unconfirmed.is_empty() {
+                assert_eq!(home.text(), before, "{name}");
+                asked.push(key.name);
+                change_files(home.path(), &ChangeConfigRequest { confirmed: true, ..request }).unwrap();
+            }
+        }
+    }
+
+    let [on_set, on_unset] = asked.map(|keys| keys.join(" "));
+    assert_eq!(
+        on_set,
+        "trusted-payment-gwei if-leader-differs time-servers validator-api validator-api-token battery-limit \
+         private-key-file-lock no-verify testnet ssv.network"
+    );
+    assert_eq!(
+        on_unset,
+        "beacon-nodes execution-client trusted-payment-gwei if-leader-differs validator-api validator-api-token \
+         private-key-file-lock no-verify testnet ssv.network"
+    );
+}
+
+#[test]
+fn refused_value_changes_nothing_and_is_not_repeated_with_its_secret() {
+    let home = Home::new("nickname = 'Maya'\n");
+    let long = format!("maya:hunter2{}@host", "x".repeat(300));
+    for (key, value) in [
+        ("beacon-nodes", "127.0.0.1:5052"),
+        ("beacon-nodes", "http://…@gone.example"),
+        ("execution-client", "maya:hunter2@host"),
+        ("relays", "ftp://maya:hunter2@host"),
+        ("relays", long.as_str()),
+        ("listen", "3610"),
+        ("peers", "a.example:1"),
+        ("peers.0", "a.example:1"),
+        ("metrics", "http://maya:hunter2@host"),
+        ("if-leader-differs", "https://host/hunter2"),
+        ("validator-api", "0.0.0.0:3600"),
+        ("validator-api-token", "hunter2"),
+        ("quic", "hunter2"),
+        ("battery-limit", "91"),
+        ("gas-limit", "-1"),
+        ("graffiti", "more than the thirty-two bytes of a block"),
+        ("nickname", "more than the thirty-two bytes of a name"),
+        ("explorer", "evil.example"),
+        ("ssv.directory", "directory.example"),
+        ("testnet.name", "alone"),
+    ] {
+        let refused = home.set(key, value).unwrap_err();
+        assert_eq!(refused.code, ErrorCode::ValueRefused, "{key}");
+        assert!(!format!("{refused:?}").contains("hunter2"), "{refused:?}");
+        assert_eq!(home.text(), "nickname = 'Maya'\n", "{key}");
+    }
+}
+
+#[test]
+fn secrets_stay_hidden_and_survive_a_change_of_their_list() {
+    let home = Home::new(
+        "beacon-nodes = ['https://a.example/hunter2-1', 'https://a.example/hunter2-2', 'ftp://maya:hunter2@b']\n\
+         relays = ['https://relay.example/?token=hunter2']\nvalidator-api-token = 'hunter2-hunter2-hunter2'\n\
+         quic = 'https://hunter2@host'\nobol-api = 'https://api.obol.tech/v1'\nssv.directory = 'host/hunter2'\n",
+    );
+    let listed = format!("{:?}", list_files(home.path(), &ConfigTarget::Automatic).unwrap());
+    assert!(!listed.contains("hunter2") && listed.contains("https://api.obol.tech/v1"), "{listed}");
+
+    home.set("beacon-nodes", "http://c:1 https://a.example/… https://a.example/…").unwrap();
+    let expected = r#"["http://c:1", "https://a.example/hunter2-1", "https://a.example/hunter2-2"]"#;
+    assert!(home.text().contains(expected), "{}", home.text());
+
+    for (typed, is_secret) in [
+        ("http://127.0.0.1:5052/, https://api.obol.tech/v1 /ip4/192.0.2.1/tcp/1/p2p/a", false),
+        ("https://…@a.example/…", false),
+        ("http://a:1,https://maya:hunter2@b", true),
+        ("https://a.example/v1/hunter2", true),
+    ] {
+        assert_eq!(has_secret(Kind::Urls, typed), is_secret, "{typed}");
+    }
+}
+
+#[test]
+fn comments_stay_in_place() {
+    let home = Home::new(
+        "# ours\nnickname = 'Maya' # short\n# ports\nlisten = [\n  '0.0.0.0:1', # old\n]\nquic = false\n\n\
+         # friends\n[peers]\n2 = ['h:1'] # Sam\n",
+    );
+    home.set("nickname", "Maya L").unwrap();
+    home.unset("listen").unwrap();
+    home.set("peers.2", "h:2").unwrap();
+    home.set("ssv.discovery-port", "0").unwrap();
+    assert_eq!(
+        home.text(),
+        "# ours\nnickname = \"Maya L\" # short\n# ports\n# old\nquic = false\n\n\
+         # friends\n[peers]\n2 = [\"h:2\"] # Sam\n\n[ssv]\ndiscovery-port = 0\n"
+    );
+}
+
+#[test]
+fn invalid_settings_are_repaired_one_by_one() {
+    let home =
+        Home::new("beacon_nodes = 1\nlisten = ['3610']\nquic = 'no'\npeers.x = 'h:1'\nssv = { port = 1 }\n");
+    let problems = || list_files(home.path(), &ConfigTarget::Automatic).unwrap().problems.len();
+    assert_eq!(problems(), 5);
+    assert!(home.set("listen", "3611").is_err());
+    assert!(home.unset("ssv").is_err());
+
+    home.unset("beacon_nodes").unwrap();
+    home.set("listen", "0.0.0.0:3610").unwrap();
+    home.set("quic", "no").unwrap();
+    home.set("peers.2", "h:1").unwrap();
+    home.unset("peers.x").unwrap();
+    home.unset("ssv.port").unwrap();
+    assert_eq!(problems(), 0);
+    check_settings(&Settings::load(home.path()).unwrap(), home.path()).unwrap();
+}
+
+#[test]
+fn change_reaches_the_only_cluster_and_several_need_a_choice() {
+    let home = Home::new("");
+    let family = home.add_cluster("family", "nickname = 'Old'\n");
+    for (key, value) in [("listen", "0.0.0.0:4001"), ("nickname", "Maya"), ("graffiti", "ours")] {
+        home.set(key, value).unwrap();
+    }
+    assert_eq!(home.text(), "nickname = \"Maya\"\ngraffiti = \"ours\"\n");
+    let own = Settings::load(&family).unwrap();
+    assert_eq!((own.listen, own.nickname.as_str()), (vec!["0.0.0.0:4001".to_owned()], "Maya"));
+    assert_eq!(home.entry("listen").source, ConfigSource::ClusterFile);
+
+    let office = home.add_cluster("office", "");
+    assert!(home.set("listen", "0.0.0.0:4002").unwrap_err().remedy.contains("--cluster"));
+    let set_in = |name: &str, key, value| {
+        let target = ConfigTarget::Cluster(name.into());
+        change_files(home.path(), &ChangeConfigRequest { target, ..request(key, Some(value)) })
+    };
+    set_in("office", "listen", "0.0.0.0:4002").unwrap();
+    assert_eq!(Settings::load(&office).unwrap().listen, ["0.0.0.0:4002"]);
+    assert!(set_in("office", "graffiti", "unused").is_err());
+    assert!(set_in("..", "listen", "0.0.0.0:4003").is_err());
+}
+
+#[tokio::test]
+async fn running_node_shows_its_options_and_what_needs_a_restart() {
+    let home = Home::new("beacon-nodes = 'https://a.example/one'\n");
+    let in_effect = Settings {
+        graffiti: "option".into(),
+        set_by_options: vec!["if-leader-differs"],
+        ..Settings::load(home.path()).unwrap()
+    };
+    let handle = SettingsHandle::new(home.path(), in_effect);
+
+    for (key, typed, value, source) in [
+        ("graffiti", "file", json!("option"), ConfigSource::CommandLine),
+        ("if-leader-differs", "follow", json!("refuse"), ConfigSource::CommandLine),
+        ("beacon-nodes", "https://a.example/two", json!(["https://a.example/…"]), ConfigSource::LastStart),
+        ("battery-limit", "20", json!(20), ConfigSource::NodeFile),
+    ] {
+        let reply = handle.change_config(request(key, Some(typed)), Vec::new()).await.unwrap();
+        let entry = reply.config.settings.into_iter().find(|entry| entry.key == key).unwrap();
+        assert_eq!(entry.restart_needed, source == ConfigSource::LastStart, "{key}");
+        assert_eq!((entry.value, entry.source), (value, source), "{key}");
+    }
+}
+
+#[tokio::test]
+async fn waiting_node_applies_changes_at_once_but_keeps_the_signer_of_its_command_line() {
+    let home = Home::new("");
+    let validator_api = "127.0.0.1:3600".parse().ok();
+    let in_effect = Settings { wait_for_cluster: true, validator_api, ..Settings::default() };
+    let handle = SettingsHandle::new(home.path(), in_effect);
+
+    let changed = handle.changed();
+    handle.change_config(request("graffiti", Some("ours")), Vec::new()).await.unwrap();
+    handle.change_config(request("validator-api", None), Vec::new()).await.unwrap();
+    changed.await;
+    let in_effect = handle.in_effect();
+    assert_eq!((in_effect.graffiti.as_str(), in_effect.validator_api), ("ours", validator_api));
+}
+
+fn request(key: &str, value: Option<&str>) -> ChangeConfigRequest {
+    let edits = vec![ConfigEdit { key: key.into(), value: value.map(Into::into) }];
+    ChangeConfigRequest { target: ConfigTarget::Automatic, edits, confirmed: true }
+}
+
+struct Home(TempDir);
+
+impl Home {
+    fn new(text: &str) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join(FILE_NAME), text).unwrap();
+        Self(folder)
+    }
+
+    fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    fn add_cluster(&self, name: &str, text: &str) -> PathBuf {
+        let folder = self.path().join("clusters").join(name);
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(folder.join("cluster-lock.json"), "{}").unwrap();
+        fs::write(folder.join(FILE_NAME), text).unwrap();
+        folder
+    }
+
+    fn text(&self) -> String {
+        fs::read_to_string(self.path().join(FILE_NAME)).unwrap()
+    }
+
+    fn entry(&self, key: &str) -> ConfigEntry {
+        let listed = list_files(self.path(), &ConfigTarget::Automatic).unwrap();
+        listed.settings.into_iter().find(|entry| entry.key == key).unwrap()
+    }
+
+    fn set(&self, key: &str, value: &str) -> Result<ChangeConfigReply, UiError> {
+        change_files(self.path(), &request(key, Some(value)))
+    }
+
+    fn unset(&self, key: &str) -> Result<ChangeConfigReply, UiError> {
+        change_files(self.path(), &request(key, None))
+    }
+}
