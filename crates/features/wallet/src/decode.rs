@@ -46,6 +46,7 @@ pub(crate) enum Effect {
 #[derive(Debug)]
 pub(crate) struct Decoded {
     pub(crate) effect: Effect,
+    /// It has keys and addresses in full, because a thief can find one with the same first and last digits.
     pub(crate) title: String,
     pub(crate) parts: Vec<DataPart>,
 }

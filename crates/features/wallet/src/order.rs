@@ -114,11 +114,14 @@ fn is_fee(yearly: Gwei, fee: u128) -> bool {
 fn changes_stake(order: &PrepareStakeRequest, effect: &Effect, value_wei: Wei) -> bool {
     // Only a node can look up an index.
     let names = |name: &str, key| typed_key(name).is_none_or(|named| named == key);
+    // The owner compares the ordered key with a friend before paying, so the call must have exactly that one.
+    let is_ordered_key = |key| typed_key(&order.validator) == Some(key);
     let amount = order.amount.map(|amount| amount.get());
     let (validator, has_terms) = match (order.kind, effect) {
-        (StakeKind::Deposit, &Effect::Deposit { validator, .. }) => (validator, true),
+        (StakeKind::Deposit, &Effect::Deposit { validator, .. }) => (validator, is_ordered_key(validator)),
         (StakeKind::Add, &Effect::Deposit { validator, .. }) => {
-            (validator, amount.is_some_and(|gwei| Wei::from_gwei(Gwei::new(gwei)) == value_wei))
+            let has_amount = amount.is_some_and(|gwei| Wei::from_gwei(Gwei::new(gwei)) == value_wei);
+            (validator, has_amount && is_ordered_key(validator))
         }
         (StakeKind::Withdraw, &Effect::Withdrawal { validator, gwei }) => {
             (validator, gwei > 0 && amount == Some(gwei))
@@ -141,7 +144,7 @@ pub(crate) fn pasted(text: &str, chain_id: u64) -> Option<ExecutionAddress> {
 mod tests {
     use super::*;
     use crate::decode::decode;
-    use crate::decode::tests::{THIEF, all_of_ssv, of_ssv};
+    use crate::decode::tests::{THIEF, all_of_ssv, key, of_ssv};
 
     /// Names of the recorded calls that answer an order.
     fn answers(order: &Order) -> String {
@@ -167,6 +170,25 @@ mod tests {
                 [true, false],
                 "{typed}"
             );
+        }
+    }
+
+    // Shows: decoded-transactions
+    #[test]
+    fn payment_needs_the_whole_key_in_its_order() {
+        let amount = Gwei::new(1_000_000_000);
+        let deposit = Effect::Deposit {
+            validator: ValidatorPubkey::new([0xab; 48]),
+            withdrawal_address: ExecutionAddress::new([2; 20]),
+        };
+
+        for kind in [StakeKind::Deposit, StakeKind::Add] {
+            for (name, is_accepted) in
+                [(key("ab"), true), (key("cd"), false), ("7".into(), false), (key("cd") + "!", false)]
+            {
+                let order = PrepareStakeRequest::new(kind, &name, Some(amount));
+                assert_eq!(changes_stake(&order, &deposit, Wei::from_gwei(amount)), is_accepted, "{order:?}");
+            }
         }
     }
 

@@ -187,7 +187,7 @@ fn of_operator(data: &[u8]) -> Option<(String, SsvCall)> {
 
 fn validators(keys: &[Bytes]) -> Option<String> {
     Some(match keys {
-        [key] => text!("wallet.call.validator", key = validator_key(key).ok()?.abbreviated()),
+        [key] => text!("wallet.call.validator", key = validator_key(key).ok()?),
         _ => text!("wallet.call.validators", count = keys.len()),
     })
 }

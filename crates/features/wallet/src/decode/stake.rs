@@ -77,7 +77,7 @@ fn deposit(call: &Call, data: &[u8], found: &depositCall) -> Result<Decoded, Wal
     ];
     Ok(Decoded {
         effect: Effect::Deposit { validator, withdrawal_address: ExecutionAddress::new(*address) },
-        title: text!("stake.title.deposit", amount = call.value(), validator = validator.abbreviated()),
+        title: text!("stake.title.deposit", amount = call.value(), validator),
         parts: divide(data, values),
     })
 }
@@ -137,8 +137,7 @@ fn check_manager_fee(call: &Call, fee: U256, refund: Address) -> Result<(), Wall
 }
 
 fn withdrawal(call: &Call, key: &[u8], gwei: u64) -> Result<Request, WalletError> {
-    let key = validator_key(key)?;
-    let validator = key.abbreviated();
+    let validator = validator_key(key)?;
     let (title, last) = if gwei == 0 {
         (text!("stake.title.exit", validator), text!("stake.part.exit"))
     } else {
@@ -146,20 +145,18 @@ fn withdrawal(call: &Call, key: &[u8], gwei: u64) -> Result<Request, WalletError
             call.public_network().map(|network| Coin::of(&network.name)).unwrap_or_default().exact(gwei);
         (text!("stake.title.withdraw", amount, validator), text!("stake.part.amount", gwei))
     };
-    Ok(Request { effect: Effect::Withdrawal { validator: key, gwei }, title, last })
+    Ok(Request { effect: Effect::Withdrawal { validator, gwei }, title, last })
 }
 
 fn consolidation(source: &[u8], target: &[u8]) -> Result<Request, WalletError> {
-    let source = validator_key(source)?;
+    let validator = validator_key(source)?;
     let target = validator_key(target)?;
-    let validator = source.abbreviated();
-    let (title, last) = if source == target {
+    let (title, last) = if validator == target {
         (text!("stake.title.compound", validator), text!("stake.part.sameKey"))
     } else {
-        // The owner has named it by its index, and a thief can match an abbreviated key.
         (text!("stake.title.move", validator, target), text!("stake.part.target"))
     };
-    Ok(Request { effect: Effect::Consolidation { validator: source, target }, title, last })
+    Ok(Request { effect: Effect::Consolidation { validator, target }, title, last })
 }
 
 fn only<T>(items: &[T]) -> Result<&T, WalletError> {

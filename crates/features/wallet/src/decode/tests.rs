@@ -51,6 +51,11 @@ pub(crate) fn of_ssv(name: &str) -> Transaction {
     all_of_ssv().into_iter().find(|(known, _)| known == name).unwrap().1
 }
 
+/// Validator key that repeats one byte.
+pub(crate) fn key(byte: &str) -> String {
+    format!("0x{}", byte.repeat(48))
+}
+
 fn with_data(transaction: &Transaction, data: &str) -> Transaction {
     let part = DataPart { digits: data.trim_start_matches("0x").into(), meaning: "Harmless".into() };
     Transaction { parts: vec![part], ..transaction.clone() }
@@ -76,20 +81,34 @@ fn each_change_of_a_stake_gets_the_parts_of_its_builder() {
         titles.push(action.to_owned());
     }
     titles.dedup();
+    let validator = key("ab");
     let expected = [
-        "Deposit 32 ETH for validator 0xabab…abab",
-        "Withdraw 1.5 ETH from validator 0xabab…abab",
-        "Exit validator 0xabab…abab",
-        "Switch validator 0xabab…abab to compounding",
-        &format!("Move validator 0xabab…abab into validator 0x{}", "cd".repeat(48)),
+        format!("Deposit 32 ETH for validator {validator}"),
+        format!("Withdraw 1.5 ETH from validator {validator}"),
+        format!("Exit validator {validator}"),
+        format!("Switch validator {validator} to compounding"),
+        format!("Move validator {validator} into validator {}", key("cd")),
     ];
     assert_eq!(titles, expected);
+}
+
+// Shows: decoded-transactions
+#[test]
+fn no_title_abbreviates_a_key_or_an_address() {
+    let ssv_calls = all_of_ssv().into_iter().map(|(_, transaction)| transaction);
+    for transaction in of_stake().into_iter().chain(ssv_calls) {
+        let title = decoded(&transaction).unwrap().title;
+        assert!(!title.contains('…'), "{title}");
+    }
 }
 
 #[test]
 fn withdrawal_has_the_coin_of_its_network() {
     let on_chiado = Transaction { chain_id: 10_200, ..of_stake()[1].clone() };
-    assert_eq!(decoded(&on_chiado).unwrap().title, "Withdraw 0.046875 GNO from validator 0xabab…abab");
+    assert_eq!(
+        decoded(&on_chiado).unwrap().title,
+        format!("Withdraw 0.046875 GNO from validator {}", key("ab"))
+    );
 }
 
 #[test]
@@ -103,7 +122,7 @@ fn each_call_of_ssv_network_keeps_its_data_and_only_payments_take_ether() {
     assert_eq!(payments, ["register one", "register two", "deposit", "reactivate", "migrate"]);
 
     for (name, title) in [
-        ("exit one", "Exit validator 0x0101…0101 permanently"),
+        ("exit one", format!("Exit validator {} permanently", key("01")).as_str()),
         ("remove two", "Remove 2 validators from SSV Network"),
         ("fee recipient", "Send the fees of your blocks to 0x0909090909090909090909090909090909090909"),
         ("private operator", "Register a private operator for 0 ETH a year"),
@@ -157,5 +176,5 @@ fn private_chain_has_any_contracts_and_a_warning() {
 #[test]
 fn title_names_a_network_with_real_money() {
     let title = decoded(&Transaction { chain_id: 1, ..of_stake().remove(0) }).unwrap().title;
-    assert_eq!(title, "Deposit 32 ETH for validator 0xabab…abab, on Mainnet with real money");
+    assert_eq!(title, format!("Deposit 32 ETH for validator {}, on Mainnet with real money", key("ab")));
 }

@@ -46,6 +46,8 @@ fn of_call(call: &Call, is_open: bool) -> Value {
         "contract": transaction.to,
         "value-label": text!("wallet.page.value"),
         "value": if transaction.fee_unread { text!("wallet.page.feeUnread", value) } else { value },
+        "validator-label": text!("stake.part.target"),
+        "validator": receiver_row(call),
         "withdrawal-label": text!("wallet.page.withdrawal"),
         "withdrawal": call.withdrawal_address(),
         "explorer": text!("wallet.page.explorer"),
@@ -100,6 +102,7 @@ fn of_message(message: &Message, is_open: bool) -> Value {
         "contract-label": text!("shared.party.safe"),
         "contract": shown.safe,
         "value": null,
+        "validator": null,
         "withdrawal": null,
         "data-label": text!("wallet.page.data"),
         "compare": text!("shared.page.compare"),
@@ -155,6 +158,13 @@ fn with_connection_texts(mut texts: Value, network: &str) -> Value {
     texts
 }
 
+/// Key of the validator that gets stake, unless the title has it. The command line passes on the node's title, which
+/// has only an index or an abbreviation.
+fn receiver_row(call: &Call) -> Option<String> {
+    let key = decode(call).ok()?.effect.receiver()?.to_string();
+    if call.transaction.title.contains(&key) { None } else { Some(key) }
+}
+
 /// Page of an explorer about the validator that gets stake.
 fn receiver_page(call: &Call) -> Option<String> {
     let validator = decode(call).ok()?.effect.receiver()?;
@@ -185,13 +195,24 @@ mod tests {
 
     use super::*;
     use crate::call::tests::withdrawal;
-    use crate::decode::tests::of_stake;
+    use crate::decode::tests::{key, of_stake};
 
     #[test]
     fn deposit_and_move_link_the_validator_that_gets_the_stake() {
         let pages = of_stake().into_iter().filter_map(|it| receiver_page(&Call::new(&it).unwrap()));
         let page = |key: &str| format!("https://hoodi.beaconcha.in/validator/0x{}", key.repeat(48));
         assert_eq!(Vec::from_iter(pages), ["ab", "cd", "cd"].map(page));
+    }
+
+    #[test]
+    fn page_of_a_deposit_shows_the_whole_key_of_its_data_once() {
+        let row = |title: String| {
+            let deposit = Transaction { title, ..of_stake().remove(0) };
+            of_call(&Call::new(&deposit).unwrap(), true)["fields"]["validator"].take()
+        };
+        assert_eq!(row("Deposit for 0xabab…abab".into()), key("ab"));
+        assert_eq!(row(format!("Deposit for {}", key("cd"))), key("ab"));
+        assert_eq!(row(format!("Deposit for {}", key("ab"))), Value::Null);
     }
 
     #[test]

@@ -26,6 +26,9 @@ const COUNT_TIMEOUT_MS = 10_000;
 const WORD = /^0x[0-9a-f]{64}$/i;
 const SIGNATURE = /^(0x)?[0-9a-f]{130}$/i;
 const WEI_PER_ETH = 10n ** 18n;
+/** An address, a hash or a key within a text. A key has its own lines, so a comma after it is dropped. */
+const HEX_VALUE = /(0x[0-9a-f]{96})\b,?|(0x[0-9a-f]{40,})/i;
+const KEY_LENGTH = 98;
 
 const description = await (await fetch("transaction")).json();
 const { open, call, typedData, feeLimits, rows, parts, explorer, fields, texts } = description;
@@ -52,6 +55,19 @@ function show(state, details = "") {
 
 function create(tag, text, className = "") {
   return Object.assign(document.createElement(tag), { textContent: text, className });
+}
+
+/** Digits in groups of four, as in the app (ui/src/lib/hex.ts). The gaps are margins, so a copy has no spaces. */
+function grouped(value) {
+  const whole = create("span", "", value.length === KEY_LENGTH ? "hex key" : "hex");
+  whole.append(...(value.match(/^0x|.{1,4}/g) ?? []).map((group) => create("span", group)));
+  return whole;
+}
+
+/** Returns the nodes of a text, with its addresses, hashes and keys in groups. */
+function withGroups(text) {
+  const pieces = text.split(HEX_VALUE).filter(Boolean);
+  return pieces.map((piece) => (HEX_VALUE.test(piece) ? grouped(piece) : piece));
 }
 
 function messageOf(error) {
@@ -211,11 +227,17 @@ function offerWallets() {
   if (idle) show(showButtons() > 0 ? "ready" : "noWallet");
 }
 
-function addRows(id, list) {
-  for (const { meaning, digits } of list) element(id).append(create("dt", meaning), create("dd", digits, "digits"));
+function addRows(id, list, format) {
+  for (const { meaning, digits } of list) {
+    const term = create("dt", "");
+    const value = create("dd", "");
+    term.append(...withGroups(meaning));
+    value.append(...format(digits));
+    element(id).append(term, value);
+  }
 }
 
-for (const [id, text] of Object.entries(fields)) element(id).textContent = text;
+for (const [id, text] of Object.entries(fields)) element(id).append(...withGroups(text ?? ""));
 for (const id of Object.keys(fields).filter((id) => fields[id] === null)) {
   element(`${id}-label`).remove();
   element(id).remove();
@@ -230,9 +252,9 @@ if (fields.withdrawal === null) {
 }
 if (explorer === null) element("explorer").remove();
 else element("explorer").href = explorer;
-element("account").classList.toggle("digits", call.from !== null);
-addRows("summary", rows);
-addRows("parts", parts);
+addRows("summary", rows, withGroups);
+// The parts of a call are bare hex digits. Those of a message include decimal numbers.
+addRows("parts", parts, typedData === null ? (digits) => [grouped(digits)] : withGroups);
 document.title = `${fields.title} · Hearth`;
 document.querySelector("main").hidden = false;
 

@@ -100,7 +100,7 @@ fn of_action(
     recipients: &[Recipient],
 ) -> TransactionSheet {
     let validator =
-        SheetParty { name: text!("sheet.validator", name = copy.validator.abbreviated()), address: None };
+        SheetParty { name: text!("shared.party.validator"), address: Some(copy.validator.to_string()) };
     let sheet = |title, effect, to, amount| TransactionSheet {
         amount,
         permanent: true,
