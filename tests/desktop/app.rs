@@ -265,7 +265,7 @@ impl AppSession {
         self.expect("the lobby", async || {
             self.enter("Later").await;
             let heading = text_at(&self.client, "//h1").await?;
-            ["Invite your friends", "Sunday hearth", "Compare the words"]
+            ["Invite your friends", "Sunday hearth", "Call your friends"]
                 .contains(&heading.as_str())
                 .then_some(())
         })
@@ -282,7 +282,7 @@ impl AppSession {
 
     /// Words that all operators compare.
     pub(crate) async fn words(&self) -> Vec<String> {
-        self.texts("ol[aria-label='Matching words'] li", 6).await
+        self.texts("ol[aria-label='Words to compare'] li", 6).await
     }
 
     /// Gets ready, and starts the key ceremony if this is the organizer. On a busy computer an operator can

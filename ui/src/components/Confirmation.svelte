@@ -1,4 +1,6 @@
 <script lang="ts">
+  import HexText from "./HexText.svelte";
+
   /** Statement to tick before an irreversible action. */
   let {
     text,
@@ -9,7 +11,7 @@
 
 <label>
   <input type="checkbox" aria-describedby={describedby} bind:checked />
-  <span>{text}</span>
+  <span><HexText {text} /></span>
 </label>
 
 <style>

@@ -1,23 +1,34 @@
 <script lang="ts" module>
-  export type Fact = { term: string; gloss?: string; value: string; mono?: boolean; copy?: string };
+  export type Fact = { term: string; gloss?: string; value: string; mono?: boolean; copy?: string; note?: string };
 </script>
 
 <script lang="ts">
+  import { isHexValue } from "../lib/hex";
   import Copy from "./Copy.svelte";
+  import HexText from "./HexText.svelte";
+  import HexValue from "./HexValue.svelte";
   import Term from "./Term.svelte";
 
-  let { facts, narrow = false }: { facts: readonly Fact[]; narrow?: boolean } = $props();
+  /** Terms with their values: as `tiles`, as compact `rows`, or at both ends of the lines of a `narrow` dialog. */
+  let { facts, layout = "tiles" }: { facts: readonly Fact[]; layout?: "tiles" | "rows" | "narrow" } = $props();
+  /** A longer value, such as a key, gets a row of tiles to itself. */
+  const ADDRESS_LENGTH = 42;
 </script>
 
-<dl class:narrow>
+<dl class={layout}>
   <!-- A term can repeat, such as the name of two operators. -->
-  {#each facts as { term, gloss, value, mono, copy }, position (position)}
-    <div>
+  {#each facts as { term, gloss, value, mono, copy, note }, position (position)}
+    <div class={{ wide: isHexValue(value) && value.length > ADDRESS_LENGTH }}>
       <dt>
         {#if gloss === undefined}{term}{:else}<Term word={term} {gloss} />{/if}
       </dt>
       <dd class:number={mono}>
-        {value}{#if copy !== undefined}<Copy text={copy} what={term} />{/if}
+        {#if isHexValue(value)}
+          <HexValue {value} copyAs={copy === undefined ? undefined : term} />
+        {:else}
+          <HexText text={value} />{#if copy !== undefined}<Copy text={copy} what={term} />{/if}
+        {/if}
+        {#if note !== undefined}<p>{note}</p>{/if}
       </dd>
     </div>
   {/each}
@@ -28,6 +39,21 @@
     display: grid;
     grid-template-columns: repeat(auto-fit, minmax(min(100%, 14rem), 1fr));
     gap: var(--space-4) var(--space-5);
+  }
+  .tiles > .wide {
+    grid-column: 1 / -1;
+  }
+  .rows {
+    grid-template-columns: fit-content(9rem) minmax(0, 1fr);
+    gap: 0.125rem var(--space-3);
+    align-items: baseline;
+    font-size: var(--size-1);
+  }
+  .rows > div {
+    display: contents;
+  }
+  .rows dt {
+    line-height: inherit;
   }
   .narrow {
     grid-template-columns: 1fr;

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { COLOR_RULES, findings } from "./axe";
 import { faultsAt } from "./controls";
 import { foldFaults } from "./fold";
-import { ADDRESS, BOOT, isAt, PHONE, planUpToMoney, press, skipComputer } from "./setup";
+import { ADDRESS, BOOT, isAt, PHONE, planUpToMoney, press, ringLevels, skipComputer } from "./setup";
 import { DEFAULT, SMALLEST, within, type Window } from "./window";
 
 /** The default window without the height of the practice bar. */
@@ -107,8 +107,8 @@ describe("a plan by seats", () => {
       await press(page, "Copy message");
       expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("hearth://join/4/seat2");
       await pass(window, 31);
-      await inspect(window, "Compare the words");
-      await answer(window, "Compare the words", "They match");
+      await inspect(window, "Call your friend");
+      await answer(window, "Call your friend", "They match");
       await isAt(page, "Register your operator");
       expect(await window.focused()).toBe("Register your operator");
       await registerSeat(window);
@@ -163,7 +163,9 @@ describe("a plan by seats", () => {
       await skipBootAndPhone(page);
       await makeKey(window);
       await page.getByRole("heading", { name: "Words with Sam" }).waitFor();
-      await answer(window, "Compare the words", "They match");
+      await page.getByText("2 professionals who cheat together can get the validator slashed").waitFor();
+      expect(await ringLevels(page), "no answer is shown before the own one").not.toContain("agreed");
+      await answer(window, "Call your friend", "They match");
       await page.getByLabel("Account that owns the operator").fill(ADDRESS);
       await answer(window, "Which account is yours?", "Next");
       await registerSeat(window);

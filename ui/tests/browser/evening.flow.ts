@@ -27,7 +27,7 @@ async function join(person: Person): Promise<void> {
   await press("Send a test alert");
   await press("It arrived");
   await page.locator("[data-seat].taken", { hasText: "you" }).waitFor();
-  await person.sees("Compare the words");
+  await person.sees("Call your friends");
 }
 
 /** Reports what it took, and compares it with the limits. */

@@ -36,7 +36,7 @@ describe("the owner of a validator", () => {
       await page.getByText("The cluster gets your validator.").waitFor();
       await planUpToMoney(page, "Family");
       await createInvitations(window);
-      await page.getByText("The organizer has their full keys").waitFor();
+      await page.getByText("The organizer has its full key").waitFor();
       expect(await page.innerText("main")).not.toContain("One of you deposits");
 
       await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();

@@ -40,7 +40,7 @@ function lowParts(main: HTMLElement, answer: Element | null): string[] {
   });
 }
 
-/** Runs in the page. Finds a second main button, and a main button, a required field or the ring's count that is out of view or covered. */
+/** Runs in the page. Finds a second main button, and a main button, a required field, the operators' risks or the ring's count that is out of view or covered. */
 function hiddenParts(main: HTMLElement): string[] {
   const shown = (selector: string): Element[] =>
     [...main.querySelectorAll(selector)].filter((part) => part.checkVisibility());
@@ -51,7 +51,7 @@ function hiddenParts(main: HTMLElement): string[] {
     return [top + 2, bottom - 2].some((y) => !part.contains(document.elementFromPoint((left + right) / 2, y)));
   };
   const buttons = shown("button.first");
-  const needed = [...buttons, ...shown(":required, .online")];
+  const needed = [...buttons, ...shown(":required, .risks:not(details *), .online")];
   return [
     ...(buttons.length > 1 ? [`several main buttons: ${buttons.map(name).join(", ")}`] : []),
     ...needed.filter(isHidden).map((part) => `hidden: ${name(part)}`),

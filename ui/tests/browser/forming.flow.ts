@@ -32,8 +32,8 @@ describe("an operator of a new cluster", () => {
       await invitation.waitFor({ state: "detached" });
       expect(await window.focused()).toBe("Invite an operator to seat 2");
       for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h1:has-text('Compare the words')");
-      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(6);
+      await page.waitForSelector("h1:has-text('Call your friends')");
+      expect(await page.locator("ol[aria-label='Words to compare'] li").count()).toBe(6);
       await page.click("button:has-text('They match')");
       for (let beat = 0; beat < 14; beat += 1) await window.advance(1_000);
       await page.waitForSelector("h1:has-text('Waiting room')");
@@ -146,6 +146,21 @@ describe("an operator of a new cluster", () => {
       expect(await page.locator("button:has-text('Invite')").count()).toBe(2);
     }));
 
+  test.each(["agreeing", "shared-words", "keys-changing"])(
+    "sees who else has confirmed the words only after answering: %s",
+    (scenario) =>
+      within({ scenario, at: "/forming" }, async (window) => {
+        const { page } = window;
+        await page.getByRole("list", { name: "Words to compare" }).waitFor();
+        expect(await ringLevels(page)).toEqual(Array(4).fill("taken"));
+        expect(await page.locator("body").ariaSnapshot()).not.toMatch(/words match|\d agree|Waiting for/);
+
+        await window.tabTo(/^They match$/);
+        await page.keyboard.press("Enter");
+        await page.getByText("3 of 4 agree").waitFor();
+      }),
+  );
+
   test("takes a seat from an invitation link and gives it up", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
@@ -153,6 +168,7 @@ describe("an operator of a new cluster", () => {
       await page.waitForSelector("h1:has-text('Sam invites you')");
       for (const fact of ["0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed", "GB of free disk", "can take the full key"])
         expect(await page.innerText("main")).toContain(fact);
+      await page.getByText("Any 2 operators who cheat together can get the validator slashed.").first().waitFor();
       const take = page.locator("button:has-text('Take this seat')");
       expect(await take.getAttribute("aria-disabled")).toBe("true");
       await page.check("input[type=checkbox]");
@@ -245,11 +261,11 @@ describe("an operator of a new cluster", () => {
       await page.waitForSelector("[role=alert]:has-text('use the new plan')");
       await source.fill("https://api.obol.tech/v1/definition/0x12");
       await page.click("button:has-text('Check the plan')");
-      await page.waitForSelector("h1:has-text('Compare the words')");
+      await page.waitForSelector("h1:has-text('Call your friends')");
       const shown = await page.innerText("main");
       expect(shown).toContain("signed this plan with a wallet");
       expect(shown).toContain("There are twelve words because this plan was made elsewhere.");
-      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(12);
+      expect(await page.locator("ol[aria-label='Words to compare'] li").count()).toBe(12);
       // Each withdrawal address, with the number of its validators.
       expect(shown).toContain("There are 2 different withdrawal addresses.");
       expect(await page.locator("li:has-text('0x52908400098527886E0F7030069857D2E4169EE7')").innerText()).toContain(

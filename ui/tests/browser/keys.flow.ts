@@ -90,8 +90,8 @@ describe("the holder of key shares", () => {
       expect(await page.locator("[data-seat] .name").allInnerTexts()).toEqual(["Maya", "you", "Priya", "New operator"]);
       await page.getByRole("button", { name: "Cancel this change…" }).waitFor();
       for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h1:has-text('Compare the words')");
-      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(6);
+      await page.waitForSelector("h1:has-text('Call your friends')");
+      expect(await page.locator("ol[aria-label='Words to compare'] li").count()).toBe(6);
     }));
 
   test("reads the request to replace an operator, and takes part without a link", () =>

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 
-import { press } from "./setup";
-import { within } from "./window";
+import { groupsOf } from "../../src/lib/hex";
+import { KEYS, press } from "./setup";
+import { eventually, within } from "./window";
 
 describe("an owner with a server", () => {
   test("answers a prompt, and gets the missing step as a command", () =>
@@ -54,9 +55,29 @@ describe("an owner with a server", () => {
       await page.getByText("your server: UTC−03:30").waitFor({ state: "attached" });
     }));
 
-  test("reads on the sheet of a deposit what a hostile server can take", () =>
-    within({ scenario: "server:deposit-ready", at: "/deposit" }, async ({ page }) => {
+  test("reads what a hostile server can take, and sees the whole key that a friend can read out", () =>
+    within({ scenario: "server:deposit-ready", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      const key = KEYS["1284310"];
+      const groupsIn = (part: string): Promise<string[]> =>
+        page.locator(part).locator(".hex").first().locator("span").allInnerTexts();
+      await window.unfold("Validator keys");
+      const ofFriend = await groupsIn("main details[open]");
+      expect(ofFriend).toEqual(groupsOf(key));
+
       await press(page, "Deposit with your wallet");
       await page.getByText("Someone who controls your server can take this whole amount").waitFor();
+      expect(await groupsIn("dialog")).toEqual(ofFriend);
+      expect(await page.locator("dialog").evaluate((it) => it.scrollHeight - it.clientHeight), "it fits").toBe(0);
+
+      await press(page, "Sign in the browser");
+      await page.getByText("Decoded by the app").waitFor();
+      expect(await groupsIn("dialog")).toEqual(ofFriend);
+
+      await page.click("dialog .hex");
+      await page.keyboard.press("ControlOrMeta+C");
+      await eventually(async () => {
+        expect(await page.evaluate(() => navigator.clipboard.readText()), "a copy has no gaps").toBe(key);
+      });
     }));
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 
 import { faultsAt } from "./controls";
+import { KEYS } from "./setup";
 import { eventually, SMALLEST, within, type Window } from "./window";
 
 /** Opens the ways to the wallet for a withdrawal of 1.5 ETH. */
@@ -81,6 +82,9 @@ describe("the owner of the stake", () => {
       await prepareWithdrawal(window);
       await page.getByRole("button", { name: "Show the values" }).click();
       await page.getByRole("button", { name: "Copy: Data" }).click();
+      const digits = await page.locator("dialog code").allTextContents();
+      expect(digits.join(""), "the groups add no spaces").toMatch(/^[\da-f]{96}0000000059682f00$/);
+      expect(await page.locator("dialog dd.number").nth(1).textContent()).toMatch(/^0x\w{40}\s*$/);
       await eventually(async () => {
         expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^0x[\da-f]{96}0000000059682f00$/);
       });
@@ -129,13 +133,16 @@ describe("the owner of the stake", () => {
         ["Deposit for the next validator", "1284311"],
       ] as const) {
         await page.getByRole("button", { name: button }).click();
-        await page.getByRole("heading", { name: `Deposit 1 ETH for validator ${validator}` }).waitFor();
+        const key = KEYS[validator];
+        await page.getByRole("heading", { name: "Deposit 1 ETH", exact: true }).waitFor();
+        expect(await page.innerText("dialog dl")).toContain(`Validator key\n${key}`);
         expect(await page.textContent("dialog"), "the payer takes it from a wallet").not.toContain("5aAeb6053F");
         await page.getByText("Connect the wallet of the withdrawal address").waitFor();
         expect(await page.innerText("dialog"), "any account could send those").not.toMatch(/Safe|values/);
         await page.getByRole("button", { name: "Sign in the browser" }).click();
         await page.getByText("Continue in your browser").waitFor();
-        expect(await page.textContent("dialog"), "nothing to copy").not.toMatch(/values|[0-9a-f]{40}/i);
+        const shown = (await page.textContent("dialog")) ?? "";
+        expect(shown.replace(key, ""), "nothing else to copy").not.toMatch(/values|[0-9a-f]{40}/i);
         await window.advance(5_000);
         await reachWait(window);
       }

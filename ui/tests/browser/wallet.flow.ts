@@ -7,6 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { expect, test } from "vitest";
 
 import { clickThrough, install, type Answer, type Wallet, type WalletRequest } from "../../scripts/wallet.mjs";
+import { groupsOf } from "../../src/lib/hex";
 import { isolatedEnvironment, program } from "./programs";
 import { FAULTS, launch } from "./window";
 
@@ -113,7 +114,9 @@ walletTest("the wallet page sends twice the fee once, and is accessible", () =>
     page.on("console", (message) => FAULTS.includes(message.type()) && faults.push(message.text()));
     await page.bringToFront();
     await page.reload();
-    await page.getByText(KEY, { exact: true }).waitFor();
+    const groups = page.getByText(KEY, { exact: true }).locator("span");
+    await groups.first().waitFor();
+    expect(await groups.allInnerTexts(), "the page groups digits as the app does").toEqual(groupsOf(KEY));
     expect(await clickThrough(page)).toContain("has sent the transaction");
     expect(faults).toEqual([]);
     expect(await page.innerText("#value")).toBe("0.000000006 ETH");

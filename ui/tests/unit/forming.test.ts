@@ -1,6 +1,8 @@
 import { render, screen } from "@testing-library/svelte";
 import { assert, describe, expect, test, vi } from "vitest";
 
+import texts from "../../messages/en.json";
+import nodeTexts from "../../messages/en.node.json";
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
 import { World } from "../../src/backend/fake/world";
@@ -10,6 +12,7 @@ import Bargain from "../../src/screens/forming/Bargain.svelte";
 import { addressIn, mayInvite } from "../../src/screens/forming/plan";
 import Reach from "../../src/screens/forming/Reach.svelte";
 import Invitations from "../../src/screens/forming/Invitations.svelte";
+import { operatorRisks, type RiskFacts } from "../../src/screens/forming/risks";
 import { guestsOf, isOrganizer } from "../../src/screens/forming/words";
 import { lobbySeating } from "../../src/screens/setup/seating";
 
@@ -134,4 +137,38 @@ test("the ring of a ceremony dims an absent seat, but not the own one", async ()
   const ring = lobbySeating({ ...forming, seats }, null);
   expect(ring.seats.map(({ level }) => level)).toEqual(["agreed", "agreed", "absent", "absent"]);
   expect(ring.sentence).toBe("4 of 4 agree");
+});
+
+test("the ring hides the others' answers until the own one, but shows at once who has gone", async () => {
+  const world = new World();
+  world.forming = { organizer: true, stage: "agreeing", held: true };
+  const { forming } = await new FakeBackend(world, new HeldClock()).call("forming", { code_of: null });
+  assert(forming !== null);
+  const ringIf = (hasAgreed: (number: number) => boolean) => {
+    const seats = forming.seats.map((seat) => ({ ...seat, agreed: hasAgreed(seat.number), here: seat.number !== 4 }));
+    return lobbySeating({ ...forming, seats }, null);
+  };
+
+  const beforeOwnAnswer = ringIf((number) => number !== forming.me);
+  expect(beforeOwnAnswer).toEqual(ringIf(() => false));
+  expect(beforeOwnAnswer.seats.map(({ state }) => state)).toEqual(["comparing", "online", "online", "offline"]);
+  expect(ringIf((number) => number < 3).sentence).toBe("2 of 4 agree");
+});
+
+describe("a guest reads the organizer's risks", () => {
+  test.each<[RiskFacts, string]>([
+    [{ operators: 3, threshold: 2 }, "One operator who cheats can get the validator slashed. Any 2 can stop it."],
+    [{ operators: 4, threshold: 3 }, "Any 2 operators who cheat together can get the validator slashed. Any 2 can"],
+    [{ operators: 7, threshold: 5 }, "Any 3 operators who cheat together can get the validator slashed. Any 3 can"],
+    [{ operators: 4, threshold: 2 }, "One operator who cheats can get the validator slashed. Any 2 can stop it."],
+    [{ operators: 4, threshold: 4 }, "Any one operator can stop it."],
+    [{ operators: 4, threshold: 3, seats: ["friend", "me", "professional", "professional"] }, "2 professionals who"],
+    [{ operators: 4, threshold: 3, seats: ["me", "professional", "professional", "professional"] }, "any of you"],
+  ])("%j", (facts, sentence) => {
+    expect(operatorRisks(facts).join(" ")).toContain(sentence);
+  });
+
+  test.each(["one", "other", "professionals.one", "professionals.other"] as const)("in the same words: %s", (form) => {
+    expect(texts[`risk.slashing.${form}`]).toBe(nodeTexts[`seatPlan.slashing.${form}`]);
+  });
 });

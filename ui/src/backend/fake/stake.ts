@@ -378,7 +378,8 @@ function transactionOf(order: Order, hasSafe: boolean): Transaction {
         meaning: `Amount: ${amount ?? 0} Gwei`,
       };
   return {
-    title: titleOf(order),
+    // The app writes this title from the data, which has keys in place of indexes.
+    title: titleOf({ ...order, validator: pubkeyOf(validator), target: target === null ? null : pubkeyOf(target) }),
     chain_id: 560_048,
     from: order.proof?.kind === "pasted" ? null : ADDRESS,
     from_safe: hasSafe && !pays,

@@ -5,8 +5,9 @@
   import Card from "../../components/Card.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import Notice from "../../components/Notice.svelte";
-  import { t } from "../../lib/messages";
+  import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { currentStep } from "../../model/committee.svelte";
@@ -160,11 +161,18 @@
   {#if due === "invite" || due === null}
     <CommitteeInvitations {committee} leads />
     <Disclosure title={t("forming.plan")}><Terms terms={committee.terms} /></Disclosure>
+  {:else if due === "compare_words"}
+    <CommitteeInvitations {committee} leads={false} />
   {:else if due !== "deposit"}
     <!-- The payer must take the withdrawal address from a wallet, and not from this page. -->
     <Disclosure title={t("forming.plan")}>
       <Terms terms={committee.terms} />
       <CommitteeInvitations {committee} leads={false} />
+    </Disclosure>
+  {/if}
+  {#if committee.validators.length > 0}
+    <Disclosure title={count("deposit.keys", committee.validators.length)}>
+      {#each committee.validators as key, position (position)}<HexValue value={key} copyAs={t("deposit.key")} />{/each}
     </Disclosure>
   {/if}
   <div class="row">

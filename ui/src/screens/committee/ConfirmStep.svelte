@@ -2,6 +2,7 @@
   import type { Committee } from "$api";
 
   import Button from "../../components/Button.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import Price from "../ssv/Price.svelte";
@@ -25,7 +26,7 @@
   {#each seats as seat (seat.number)}
     <div>
       <dt><strong>{seatTitle(seat)}</strong></dt>
-      <dd class="small"><span class="number">{seat.operator?.account}</span></dd>
+      <dd class="small"><HexValue value={seat.operator?.account ?? ""} /></dd>
     </div>
   {/each}
 </dl>

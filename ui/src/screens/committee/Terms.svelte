@@ -4,6 +4,7 @@
   import Facts from "../../components/Facts.svelte";
   import { count, t } from "../../lib/messages";
   import { stakesIn } from "../../model/currency";
+  import OperatorRisks from "../forming/OperatorRisks.svelte";
   import { needed } from "../forming/plan";
   import RealMoney from "../RealMoney.svelte";
 
@@ -12,16 +13,28 @@
   const { network, seats, account, withdrawal_address: address } = $derived(terms);
   const isReal = $derived(network === "mainnet");
   const professionals = $derived(seats.filter((kind) => kind === "professional").length);
+  const threshold = $derived(needed(seats.length));
   const stake = $derived(count("committee.stake", terms.validators, { amount: terms.amount_eth }));
   const facts = $derived([
     { term: t("plan.network"), value: t(isReal ? "forming.realMoney" : "forming.testMoney", { network }) },
     { term: t("forming.stake"), value: stake },
     ...(terms.compounding ? [{ term: t("plan.kind"), value: t("plan.compounds", stakesIn(network)) }] : []),
-    { term: t("forming.owner"), gloss: t("gloss.withdrawalAddress"), value: address, mono: true },
-    { term: t("committee.payer"), value: account, mono: true },
+    { term: t("forming.withdrawal"), gloss: t("gloss.withdrawalAddress"), value: address, note: t("forming.owner") },
+    { term: t("committee.payer"), value: account },
   ]);
 </script>
 
-<RealMoney test={!isReal} />
-<p>{count("committee.terms", professionals, { seats: seats.length, needed: needed(seats.length) })}</p>
-<Facts {facts} />
+<div class="stack gap-2">
+  <RealMoney test={!isReal} />
+  <div class="small">
+    <p>{count("committee.terms", professionals, { seats: seats.length, needed: threshold })}</p>
+    <OperatorRisks operators={seats.length} {threshold} {seats} />
+  </div>
+  <Facts layout="rows" {facts} />
+</div>
+
+<style>
+  p {
+    max-width: none;
+  }
+</style>

@@ -2,11 +2,11 @@
   import type { Committee } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import Words from "../forming/Words.svelte";
   import WordsAnswer from "../forming/WordsAnswer.svelte";
+  import Terms from "./Terms.svelte";
 
   /** Words of the owner and one friend. Each friend has other words. */
   let { committee }: { committee: Committee } = $props();
@@ -23,16 +23,16 @@
 {#if seat !== undefined}
   {@const { number, name, words } = seat}
   {#key words.join()}
-    <Card title={t("committee.wordsWith", { name: committee.invited_by ?? name })}>
-      <div class="stack gap-4">
-        <Words {words} />
-        <WordsAnswer
-          disabled={model.busy}
-          onmatch={() => void model.act({ action: "confirm_words", seat: number, words })}
-        />
-        <p class="muted small">{t("confirmWords.noSecret")}</p>
-      </div>
-    </Card>
+    <div class="stack gap-2">
+      <h2>{t("committee.wordsWith", { name: committee.invited_by ?? name })}</h2>
+      <Words {words} />
+      <h2>{t("forming.plan")}</h2>
+      <Terms terms={committee.terms} />
+      <WordsAnswer
+        disabled={model.busy}
+        onmatch={() => void model.act({ action: "confirm_words", seat: number, words })}
+      />
+    </div>
   {/key}
   {#each open.filter((other) => other !== seat) as other (other.number)}
     <div>
@@ -40,3 +40,12 @@
     </div>
   {/each}
 {/if}
+
+<style>
+  h2 {
+    font-size: var(--size-3);
+  }
+  h2:not(:first-child) {
+    margin-top: var(--space-1);
+  }
+</style>

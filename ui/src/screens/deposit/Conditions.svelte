@@ -3,8 +3,7 @@
   import Circle from "@lucide/svelte/icons/circle";
   import type { ClusterView } from "$api";
 
-  import Copy from "../../components/Copy.svelte";
-  import { short } from "../../lib/format";
+  import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { operatorTitle } from "../../model/words";
@@ -34,12 +33,10 @@
       <strong>{t("deposit.same")}</strong>
       <Operators {cluster} about="lock" />
       {#if cluster.seats.some(needsConfirmation)}
-        <p class="small muted">
-          {t("lock.hash")} <span class="number">{short(cluster.id)}</span><Copy
-            text={cluster.id}
-            what={t("lock.hash")}
-          />
-        </p>
+        <div>
+          <p class="small muted">{t("lock.hash")}</p>
+          <HexValue value={cluster.id} copyAs={t("lock.hash")} />
+        </div>
       {/if}
       <!-- Only Hearth shows these words. -->
       {#if cluster.seats.some((seat) => needsConfirmation(seat) && seat.lock !== "not_reported")}

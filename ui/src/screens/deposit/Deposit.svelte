@@ -6,6 +6,7 @@
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import { count, t } from "../../lib/messages";
   import { amount } from "../../lib/money";
@@ -112,9 +113,9 @@
         <p><strong>{count("deposit.elsewhereText", step.validators)}</strong></p>
         <dl>
           <dt>{t("deposit.found")}</dt>
-          <dd class="number">{step.found}</dd>
+          <dd><HexValue value={step.found} /></dd>
           <dt>{t("deposit.planned")}</dt>
-          <dd class="number">{step.planned}</dd>
+          <dd><HexValue value={step.planned} /></dd>
         </dl>
         <p>{t("deposit.elsewhereWhy")}</p>
       </div>
@@ -192,11 +193,9 @@
       <Card quiet title={t("deposit.before")}>{@render conditions()}</Card>
     {/if}
     {#if lido === null}
-      <Disclosure title={count("validators", step.validators)} open={step.validators < cluster.validators}>
+      <Disclosure title={count("deposit.keys", step.validators)} open={step.validators < cluster.validators}>
         {#each needed as { pubkey } (pubkey)}
-          <p>
-            <ValidatorName {pubkey} />
-          </p>
+          <ValidatorName {pubkey} isWhole />
         {/each}
         {#if step.validators > needed.length}<p class="muted">
             {count("deposit.more", step.validators - needed.length)}
@@ -218,9 +217,6 @@
 <style>
   .deposit {
     max-width: 40rem;
-  }
-  .number {
-    overflow-wrap: anywhere;
   }
   dl {
     display: grid;

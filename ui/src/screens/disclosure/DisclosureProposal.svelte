@@ -29,7 +29,7 @@
 >
   <div class="stack">
     <p>{t("disclosure.askText")}</p>
-    <Facts facts={lines.map(({ title, text }) => ({ term: title, value: text }))} narrow />
+    <Facts facts={lines.map(({ title, text }) => ({ term: title, value: text }))} layout="narrow" />
     <div class="buttons">
       <Button kind="first" disabled={model.busy || lines.length === 0} onclick={() => void answer(true)}>
         {t("disclosure.yes")}

@@ -111,7 +111,7 @@
     </section>
     <section>
       <h3>{t("drawer.facts")}</h3>
-      <Facts {facts} narrow />
+      <Facts {facts} layout="narrow" />
       <p class="small">
         <a href={href({ name: "logs", slot: duty.slot })}>{t("logs.ofSlot")}</a>
         <ExplorerLink kind="slot" id={duty.slot} what={t("slot.numbered", { slot: grouped(duty.slot) })} />

@@ -5,7 +5,6 @@
   import Facts from "../../components/Facts.svelte";
   import Notice from "../../components/Notice.svelte";
   import TypedPhrase from "../../components/TypedPhrase.svelte";
-  import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
 
   /** Step of a split in which the owner removes the keys from the old validator client. */
@@ -28,7 +27,7 @@
     pubkeys.map((pubkey) => {
       const index = keys?.validators.find((one) => one.pubkey === pubkey)?.index;
       const term = index === undefined ? t("formed.key") : t("split.validator", { index });
-      return { term, value: short(pubkey), mono: true, copy: pubkey };
+      return { term, value: pubkey, mono: true, copy: pubkey };
     }),
   );
   const folder = $derived(keys === undefined ? [] : [{ term: t("split.remove.folder"), value: keys.folder }]);
@@ -38,7 +37,7 @@
   <div class="stack">
     <Notice tone="warning"><p>{t("split.remove.slashing")}</p></Notice>
     {#if pubkeys.length === 0}<p><strong>{t("split.remove.all")}</strong></p>{/if}
-    <Facts narrow facts={[...validators, ...folder]} />
+    <Facts facts={[...validators, ...folder]} />
     <ol>
       <li>{t("split.remove.copy")}</li>
       <li>{t("split.remove.delete")} {t("split.remove.cache")}</li>

@@ -4,6 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Dialog from "../../components/Dialog.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import TypedPhrase from "../../components/TypedPhrase.svelte";
   import { count, t } from "../../lib/messages";
@@ -48,7 +49,7 @@
     <p>{t("exit.affects", numbers)}</p>
     <p>
       {t("exit.sendsTo")}
-      {#each addresses as address (address)}<span class="address number">{address}</span>{/each}
+      {#each addresses as address (address)}<span class="address"><HexValue value={address} /></span>{/each}
     </p>
     {#if exit.error !== null}
       <ErrorCard

@@ -2,7 +2,7 @@
   import type { ClusterView, ValidatorDetail } from "$api";
 
   import Card from "../../components/Card.svelte";
-  import Copy from "../../components/Copy.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { signaturesNeeded } from "../../model/share";
@@ -32,7 +32,7 @@
       <strong>{t("exit.ether")}</strong>
       {t(cluster.shared === undefined ? "exit.etherText" : "shared.leaving.payout")}
       {#each addresses as address (address)}
-        <span class="address number">{address}<Copy text={address} what={t("exit.address")} /></span>
+        <span class="address"><HexValue value={address} copyAs={t("exit.address")} /></span>
       {/each}
     </li>
   </ol>

@@ -1,9 +1,11 @@
 <script lang="ts">
   import type { InviteReply } from "$api";
 
+  import HexValue from "../../components/HexValue.svelte";
   import { bytes } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { isChange } from "../../model/key-shares";
+  import OperatorRisks from "./OperatorRisks.svelte";
   import { isSameAddress, lidoOf, severalAddresses } from "./plan";
 
   /** Needs, gains and risks of the person who takes a seat. */
@@ -22,17 +24,20 @@
     {t("join.share", { network: plan.network })}
     {#if severalAddresses(plan).length === 0}
       {t("join.owner")}
-      <span class="number">{plan.withdrawal_address}</span>
+      <span class="address"><HexValue value={plan.withdrawal_address} /></span>
     {/if}
     {#if lidoOf(plan.withdrawal_address) !== undefined}
       {t("plan.takes.lido")}
     {:else if !isChange(invite) && !isSameAddress(plan.fee_recipient, plan.withdrawal_address)}
       <!-- A change keeps the fee recipient in force, which may not be that of its lock. -->
-      {t("join.fees")} <span class="number">{plan.fee_recipient}</span>
+      {t("join.fees")} <span class="address"><HexValue value={plan.fee_recipient} /></span>
     {/if}
   </dd>
   <dt>{t("join.risk")}</dt>
-  <dd>{t("join.onlyDeposit")} {t("forming.planKey", { threshold: plan.threshold })}</dd>
+  <dd>
+    {t("join.onlyDeposit")}
+    <OperatorRisks operators={plan.operators} threshold={plan.threshold} seats={committee?.seats} />
+  </dd>
 </dl>
 
 <style>
@@ -40,6 +45,9 @@
     display: grid;
     grid-template-columns: max-content minmax(0, 1fr);
     gap: var(--space-1) var(--space-4);
+  }
+  .address {
+    display: inline-block;
   }
   dt {
     font-weight: 600;

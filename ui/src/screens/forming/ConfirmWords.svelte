@@ -1,56 +1,60 @@
 <script lang="ts">
   import type { Forming } from "$api";
 
-  import Card from "../../components/Card.svelte";
   import Confirmation from "../../components/Confirmation.svelte";
   import { count, t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
+  import { changeIn } from "../../model/key-shares";
   import Risk from "../shared/Risk.svelte";
+  import ChangeFacts from "./ChangeFacts.svelte";
   import PlanFacts from "./PlanFacts.svelte";
+  import { owesAnswer } from "./words";
   import Words from "./Words.svelte";
   import WordsAnswer from "./WordsAnswer.svelte";
 
-  /** Comparison of the words, which confirm that all operators have the same plan. */
+  /** The words that all operators read to each other, and the plan that they stand for. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
-  const mine = $derived(forming.seats.find((seat) => seat.number === forming.me));
-  const others = $derived(
+  const awaited = $derived(
     forming.seats.filter((seat) => seat.number !== forming.me && !seat.named && !seat.agreed).length,
   );
-  const needsContact = $derived(forming.change?.needs_contact ?? false);
+  const change = $derived(changeIn(forming));
+  const needsContact = $derived(change?.needs_contact ?? false);
   let hasSpoken = $state(false);
+
+  function agree(): void {
+    void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken });
+  }
 </script>
 
-<Card>
-  <div class="stack gap-4">
-    {#if forming.plan.shared !== undefined}<Risk risk={forming.plan.shared.risk} />{/if}
-    <p>{t("confirmWords.text")}</p>
-    <Words words={forming.words} />
-    {#if mine?.agreed === true}
-      <p role="status"><strong>{count("confirmWords.waiting", others)}</strong></p>
-    {:else}
+<div class="stack gap-2">
+  <Words words={forming.words} />
+  {#if forming.words.length > 6}
+    <p class="small muted">
+      {forming.record === null ? t("confirmWords.twelveNamed") : t("confirmWords.twelveElsewhere")}
+    </p>
+  {/if}
+
+  <h2>{t("forming.plan")}</h2>
+  {#if forming.plan.shared !== undefined}<div class="small"><Risk risk={forming.plan.shared.risk} /></div>{/if}
+  {#if change !== null}<div class="small"><ChangeFacts {change} {forming} {model} /></div>{/if}
+  <PlanFacts plan={forming.plan} isChange={change !== null} />
+  {#if forming.record !== null}<p>{forming.signed ? t("confirmWords.signed") : t("confirmWords.unsigned")}</p>{/if}
+
+  {#if owesAnswer(forming)}
+    <WordsAnswer disabled={model.busy || (needsContact && !hasSpoken)} onmatch={agree}>
       {#if needsContact}<Confirmation text={t("keyChange.contact")} bind:checked={hasSpoken} />{/if}
-      <WordsAnswer
-        disabled={model.busy || (needsContact && !hasSpoken)}
-        onmatch={() => {
-          void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken });
-        }}
-      />
-    {/if}
-    {#if forming.words.length > 6}<p>
-        {forming.record === null ? t("confirmWords.twelveNamed") : t("confirmWords.twelveElsewhere")}
-      </p>{/if}
-    <p class="muted small">{t("confirmWords.noSecret")}</p>
-    {#if forming.record !== null}<p>{forming.signed ? t("confirmWords.signed") : t("confirmWords.unsigned")}</p>{/if}
-    <h2>{t("forming.plan")}</h2>
-    <PlanFacts plan={forming.plan} isChange={(forming.change ?? null) !== null} />
-  </div>
-</Card>
+    </WordsAnswer>
+  {:else}
+    <p class="sticks" role="status"><strong>{count("confirmWords.waiting", awaited)}</strong></p>
+  {/if}
+</div>
 
 <style>
   h2 {
+    margin-top: var(--space-1);
     font-size: var(--size-3);
   }
   p {
-    max-width: 46rem;
+    max-width: none;
   }
 </style>

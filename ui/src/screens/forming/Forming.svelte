@@ -122,7 +122,7 @@
     {/if}
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}
     {#if forming.needs_keystores}<Keystores title={t("split.again")} onopened={() => void model.refresh()} />{/if}
-    {#if change !== null}<ChangeFacts {change} {forming} {model} />{/if}
+    {#if change !== null && forming.stage !== "agreeing"}<ChangeFacts {change} {forming} {model} />{/if}
     <ErrorCard error={model.refreshError} />
     {#if model.error !== null}
       <div

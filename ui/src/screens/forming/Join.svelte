@@ -23,6 +23,7 @@
   import Risk from "../shared/Risk.svelte";
   import Bargain from "./Bargain.svelte";
   import Busy from "./Busy.svelte";
+  import OperatorRisks from "./OperatorRisks.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
   import { addressIn, invitedSeats, mayInvite } from "./plan";
@@ -157,6 +158,7 @@
               {invite.disk_bytes === undefined ? "" : t("shared.invitedDisk", { size: bytes(invite.disk_bytes) })}
             </p>
             <Parts members={rowsOf(shared)} own={wallet} />
+            <div class="small"><OperatorRisks operators={plan.operators} threshold={plan.threshold} /></div>
           {/if}
         {/if}
         <ConfirmForm

@@ -7,6 +7,7 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Head from "../../components/Head.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import PracticeAddress from "../../components/PracticeAddress.svelte";
   import TextField from "../../components/TextField.svelte";
   import { textIn } from "../../lib/input";
@@ -213,7 +214,7 @@
           />
           <PracticeAddress onuse={(wallet) => (draft.withdrawal = wallet)} />
         {:else}
-          <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
+          <p><span class="label">{t("forming.withdrawal")}</span><br /><HexValue value={address ?? ""} /></p>
         {/if}
         {@render problem("withdrawal_address")}
         {#if asksAddress}<p class="small muted">
@@ -228,9 +229,7 @@
           </Disclosure>
         {:else}
           <p>
-            <span class="label">{t("forming.feeRecipient")}</span><br /><span class="number">
-              {lido.feeRecipient}
-            </span>
+            <span class="label">{t("forming.feeRecipient")}</span><br /><HexValue value={lido.feeRecipient} />
           </p>
           <p class="small muted">{t("lido.plan")}</p>
         {/if}

@@ -1,13 +1,14 @@
 <script lang="ts">
   import type { ClusterPlan } from "$api";
 
-  import Copy from "../../components/Copy.svelte";
   import Facts from "../../components/Facts.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import { count, t } from "../../lib/messages";
   import { amountIn, stakesIn } from "../../model/currency";
   import Controller from "../controller/Controller.svelte";
   import Parts from "../shared/Parts.svelte";
   import { rowsOf } from "../shared/planned";
+  import OperatorRisks from "./OperatorRisks.svelte";
   import { lidoOf, needed, severalAddresses, splitOf } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
 
@@ -35,6 +36,7 @@
         ? t("forming.realMoney", { network: plan.network })
         : t("forming.testMoney", { network: plan.network }),
     },
+    { term: t("operators.title"), value: t("forming.threshold", { needed: online, operators: plan.operators }) },
     {
       term: t("forming.stake"),
       value: t(plan.shared === undefined ? stake : "shared.planning.stake", {
@@ -47,11 +49,11 @@
       ? []
       : [
           {
-            term: t(plan.shared === undefined ? "forming.owner" : "shared.safeAddress"),
+            term: t(plan.shared === undefined ? "forming.withdrawal" : "shared.safeAddress"),
             gloss: t("gloss.withdrawalAddress"),
             value: plan.withdrawal_address,
-            mono: true,
             copy: plan.withdrawal_address,
+            note: t(plan.shared === undefined ? "forming.owner" : "shared.sendNothing"),
           },
         ]),
     // A change keeps the fee recipient in force, which may not be that of its lock.
@@ -62,25 +64,25 @@
             term: t("forming.feeRecipient"),
             gloss: t("gloss.feeRecipient"),
             value: plan.fee_recipient,
-            mono: true,
             copy: plan.fee_recipient,
           },
         ]),
+    ...split.map((key) => ({ term: t("sheet.validatorKey"), value: key })),
   ]);
 </script>
 
-<div class="stack">
+<div class="stack gap-2">
   {#if warns}<PlanWarnings {plan} />{/if}
-  <Facts {facts} />
+  <div class="small"><OperatorRisks operators={plan.operators} threshold={plan.threshold} /></div>
+  <Facts layout="rows" {facts} />
   {#if plan.shared !== undefined}
     <Parts members={rowsOf(plan.shared)} own={plan.shared.own_wallet} isWhole={plan.shared.own_wallet !== null} />
-    <p class="small muted">{t("shared.onlyHere")}</p>
   {:else if several.length > 0}
     <div>
       <ul>
         {#each several as { address, validators }, position (address)}
           <li>
-            <span class="number">{address}</span><Copy text={address} what={t("forming.withdrawal")} />
+            <HexValue value={address} copyAs={t("forming.withdrawal")} />
             {count("validators", validators)}
             {#if position < MAX_CONTROLLERS}<Controller {address} network={plan.network} />{/if}
           </li>
@@ -90,14 +92,6 @@
   {:else}
     <Controller address={plan.withdrawal_address} network={plan.network} />
   {/if}
-  <p>
-    {t("forming.planSentence", {
-      needed: online,
-      operators: plan.operators,
-      away: count("forming.mayBeOffline", plan.operators - online),
-    })}
-    {t("forming.planKey", { threshold: plan.threshold })}
-  </p>
 </div>
 
 <style>

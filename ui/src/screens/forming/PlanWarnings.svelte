@@ -1,20 +1,19 @@
 <script lang="ts">
   import type { ClusterPlan } from "$api";
 
-  import { short } from "../../lib/format";
-  import { t } from "../../lib/messages";
+  import { count, t } from "../../lib/messages";
   import RealMoney from "../RealMoney.svelte";
   import { severalAddresses, splitOf } from "./plan";
 
   /** Unusual risks of a plan. */
   let { plan }: { plan: ClusterPlan } = $props();
-  const keys = $derived(splitOf(plan).map((key) => short(key)));
+  const keys = $derived(splitOf(plan));
   const addresses = $derived(severalAddresses(plan).length);
   const warnings = $derived(
     [
       plan.threshold_warning,
       plan.address_warning,
-      keys.length > 0 && t("split.plan", { keys: keys.join(", ") }),
+      keys.length > 0 && count("split.plan", keys.length),
       addresses > 0 && t("forming.withdrawals", { n: addresses }),
     ].filter((warning) => typeof warning === "string"),
   );

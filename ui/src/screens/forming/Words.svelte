@@ -21,7 +21,7 @@
     display: flex;
     align-items: baseline;
     gap: var(--space-2);
-    padding: var(--space-3);
+    padding: var(--space-1) var(--space-3);
     border: 1px solid var(--border-strong);
     border-radius: var(--radius-input);
     background: var(--surface-2);

@@ -1,14 +1,26 @@
 <script lang="ts">
+  import type { Snippet } from "svelte";
+
   import Button from "../../components/Button.svelte";
   import { t } from "../../lib/messages";
 
-  /** Result of a comparison of words. */
-  let { disabled, onmatch }: { disabled: boolean; onmatch: () => void } = $props();
+  /** Result of a comparison of words. It stays in view below a long plan. `children`: a statement to tick first. */
+  let { disabled, onmatch, children }: { disabled: boolean; onmatch: () => void; children?: Snippet } = $props();
   let differs = $state(false);
 </script>
 
-<div class="buttons">
-  <Button kind="first" {disabled} onclick={onmatch}>{t("confirmWords.same")}</Button>
-  <Button onclick={() => (differs = true)}>{t("confirmWords.differs")}</Button>
+<div class="stack gap-2 sticks">
+  {@render children?.()}
+  <div class="row">
+    <Button kind="first" {disabled} onclick={onmatch}>{t("confirmWords.same")}</Button>
+    <Button onclick={() => (differs = true)}>{t("confirmWords.differs")}</Button>
+    <p class="small muted">{t("confirmWords.noSecret")}</p>
+  </div>
+  {#if differs}<p role="alert"><strong>{t("confirmWords.stop")}</strong></p>{/if}
 </div>
-{#if differs}<p role="alert"><strong>{t("confirmWords.stop")}</strong></p>{/if}
+
+<style>
+  .row p {
+    flex: 1 1 12rem;
+  }
+</style>

@@ -80,14 +80,25 @@ export function seatTitle(seat: FormingSeat, forming: Forming, changed: ClusterV
   return stays(seat, forming, changed) ? nameIn(changed, numberOf(seat)) : t("seats.newcomer");
 }
 
+/**
+ * Whether this operator has yet to say that the words match. Until then, no screen may show the others' answers: they
+ * would tempt the operator to skip the call, and an impostor's answer looks like a friend's.
+ */
+export function owesAnswer({ stage, seats, me }: Pick<Forming, "stage" | "seats" | "me">): boolean {
+  if (stage !== "inviting" && stage !== "agreeing") return false;
+  return !seats.some((seat) => seat.number === me && seat.agreed);
+}
+
 /** Progress of the operator on a seat, in two words. The page of the ceremony has its steps. */
-export function seatState(seat: FormingSeat, stage: Forming["stage"], me: boolean): string {
+export function seatState(seat: FormingSeat, forming: Forming): string {
+  const { stage } = forming;
+  const me = seat.number === forming.me;
   if (!seat.taken) return t("seats.state.open");
   if (stage === "formed") return t("ceremony.done");
   if (stage === "ceremony") return seat.here || me ? t("seats.state.connected") : t("seats.state.coming");
   if (seat.named) return t("seats.state.ceremonyOnly");
   if (!seat.here && !me) return t("seats.state.offline");
-  if (stage === "inviting") return t("seats.state.online");
+  if (stage === "inviting" || (!me && owesAnswer(forming))) return t("seats.state.online");
   if (!seat.agreed) return t("seats.state.comparing");
   return seat.ready ? t("seats.state.ready") : t("seats.state.agreed");
 }

@@ -1,8 +1,8 @@
 <script lang="ts">
   import type { SsvMade } from "$api";
 
-  import Copy from "../../components/Copy.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
   import Table from "../../components/Table.svelte";
   import { count, t } from "../../lib/messages";
@@ -34,9 +34,7 @@
     </tr>
   </Table>
   <ul class="stack">
-    {#each validators as { pubkey } (pubkey)}<li class="number">
-        {pubkey}<Copy text={pubkey} what={t("formed.key")} />
-      </li>{/each}
+    {#each validators as { pubkey } (pubkey)}<li><HexValue value={pubkey} copyAs={t("formed.key")} /></li>{/each}
   </ul>
   <div><ShowFile path={made.file} /></div>
 </Disclosure>

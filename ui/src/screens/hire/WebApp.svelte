@@ -2,6 +2,7 @@
   import type { SsvChecked } from "$api";
 
   import Facts, { type Fact } from "../../components/Facts.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import WebLink from "../../components/WebLink.svelte";
   import { t } from "../../lib/messages";
   import type { SsvPlan } from "../ssv/plan.svelte";
@@ -39,7 +40,7 @@
 <Facts {facts} />
 <ul class="stack">
   {#each checked.shares.validators as { pubkey, nonce } (pubkey)}
-    <li class="number">{pubkey} <span class="muted">{t("ssv.nonceOf", { nonce })}</span></li>
+    <li><HexValue value={pubkey} /> <span class="muted">{t("ssv.nonceOf", { nonce })}</span></li>
   {/each}
 </ul>
 
@@ -47,8 +48,5 @@
   ol {
     padding-left: var(--space-5);
     list-style: decimal;
-  }
-  .number {
-    overflow-wrap: anywhere;
   }
 </style>

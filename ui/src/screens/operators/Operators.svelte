@@ -10,7 +10,7 @@
   import { MIN_POINTS } from "../../components/plot/scale";
   import Shape from "../../components/Shape.svelte";
   import Table from "../../components/Table.svelte";
-  import { dayText, short } from "../../lib/format";
+  import { dayText } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
@@ -25,7 +25,7 @@
   /** Operators today and over a month. `opened`: number of the one whose details are open. */
   let { cluster, opened }: { cluster: ClusterView; opened: number | undefined } = $props();
   const app = useApp();
-  const { node, router, preferences } = app;
+  const { node, router } = app;
   const { id, seats, needed } = $derived(cluster);
   const trends = followTrends(app, () => id);
   const from = $derived(startOfLastDays(30, node.minuteMs));
@@ -128,7 +128,7 @@
         {
           term: t("lock.hash"),
           gloss: t("gloss.lockHash"),
-          value: preferences.technical ? id : short(id),
+          value: id,
           mono: true,
           copy: id,
         },

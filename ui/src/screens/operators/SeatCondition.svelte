@@ -13,5 +13,5 @@
   <p class="small muted">{t("seat.notReported")}</p>
 {:else}
   <h3>{t("seat.report", { ago: ago(condition.at_ms, nowMs) })}</h3>
-  <Facts facts={condition.facts.map(({ title, text }) => ({ term: title, value: text }))} narrow />
+  <Facts facts={condition.facts.map(({ title, text }) => ({ term: title, value: text }))} layout="narrow" />
 {/if}

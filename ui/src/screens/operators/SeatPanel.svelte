@@ -55,7 +55,7 @@
     </p>{/if}
   {#if seat.misfit !== null}<p class="small">{seat.misfit}.</p>{/if}
   <SeatAbsence {cluster} {seat} nowMs={node.nowMs} />
-  <Facts {facts} narrow />
+  <Facts {facts} layout="narrow" />
   {#if !seat.me}<SeatCondition condition={seat.condition} nowMs={node.nowMs} />{/if}
   {#if note !== null && !node.stale}
     <p class="small muted">{t("note.title", { name: operatorName(seat) })}</p>

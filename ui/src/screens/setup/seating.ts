@@ -4,7 +4,7 @@ import { initialOf, type Seat, type Seating, type SeatLevel } from "../../compon
 import { t } from "../../lib/messages";
 import type { Frame, PlannedSeat } from "../../model/frame.svelte";
 import { needed } from "../forming/plan";
-import { numberOf, seatState, seatTitle, stays } from "../forming/words";
+import { numberOf, owesAnswer, seatState, seatTitle, stays } from "../forming/words";
 
 /** Ring of a plan or an invitation that the node does not have. Only the seats with a name are taken. */
 export function plannedSeating(planned: readonly PlannedSeat[]): Seating {
@@ -31,7 +31,7 @@ export function lobbySeating(forming: Forming, changed: ClusterView | null): Sea
       name,
       initial: initialOf(stays(seat, forming, changed) ? name : seat.nickname, numberOf(seat)),
       level,
-      state: seatState(seat, forming.stage, me),
+      state: seatState(seat, forming),
       hidesState: level === "free" || level === "lit",
       ...(typeof seat.rtt_ms === "number" && { note: t("seats.latency", { ms: seat.rtt_ms }) }),
     };
@@ -42,12 +42,13 @@ export function lobbySeating(forming: Forming, changed: ClusterView | null): Sea
   return { ...ring, needed: Math.max(ring.needed, forming.plan.threshold) };
 }
 
-function levelInLobby({ number, taken, named, here, agreed }: FormingSeat, { stage, me }: Forming): SeatLevel {
+function levelInLobby({ number, taken, named, here, agreed }: FormingSeat, forming: Forming): SeatLevel {
+  const { stage, me } = forming;
   if (stage === "formed") return "lit";
   if (!taken) return "free";
   if (stage === "ceremony") return here || number === me ? "agreed" : "absent";
   if (!here && !named && number !== me) return "absent";
-  return agreed ? "agreed" : "taken";
+  return agreed && !owesAnswer(forming) ? "agreed" : "taken";
 }
 
 /** Ring of a plan with professionals. `chosen`: those of an open choice, which replace the stored ones. */

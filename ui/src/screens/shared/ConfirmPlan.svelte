@@ -5,11 +5,11 @@
   import type { AppPlan } from "../../backend/shared-stake";
   import Button from "../../components/Button.svelte";
   import Confirmation from "../../components/Confirmation.svelte";
-  import Copy from "../../components/Copy.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Head from "../../components/Head.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
@@ -84,8 +84,8 @@
     </div>
     <Disclosure title={t("shared.laptop.asked")}>
       <p>{t("shared.laptop.askedText")}</p>
-      <p class="number">{plan.safe}<Copy text={plan.safe} what={t("shared.safeAddress")} /></p>
-      <p class="number">{plan.validator}<Copy text={plan.validator} what={t("shared.validatorKey")} /></p>
+      <HexValue value={plan.safe} copyAs={t("shared.safeAddress")} />
+      <HexValue value={plan.validator} copyAs={t("shared.validatorKey")} />
     </Disclosure>
   </Form>
 </div>

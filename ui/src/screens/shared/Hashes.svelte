@@ -1,6 +1,7 @@
 <script lang="ts">
   import type { PrepareSharedReply } from "$api";
 
+  import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
 
   /** Hashes that a hardware wallet shows in place of a message. */
@@ -8,11 +9,11 @@
 </script>
 
 {#if reply.message_hash !== null}
-  <dl class="small muted">
-    <dt>{t("shared.dialog.domainHash")}</dt>
-    <dd class="number">{reply.domain_hash}</dd>
-    <dt>{t("shared.dialog.messageHash")}</dt>
-    <dd class="number">{reply.message_hash}</dd>
+  <dl class="small">
+    <dt class="muted">{t("shared.dialog.domainHash")}</dt>
+    <dd><HexValue value={reply.domain_hash ?? ""} /></dd>
+    <dt class="muted">{t("shared.dialog.messageHash")}</dt>
+    <dd><HexValue value={reply.message_hash} /></dd>
   </dl>
 {/if}
 

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import HexValue from "../../components/HexValue.svelte";
   import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { isSameAddress } from "../forming/plan";
@@ -11,12 +12,12 @@
   }: { members: readonly { wallet: string; part: string }[]; own: string | null; isWhole?: boolean } = $props();
 </script>
 
-<ul class={isWhole ? "stack gap-2" : "tiles"} aria-label={t("shared.members")}>
+<ul class={isWhole ? "lines" : "tiles"} aria-label={t("shared.members")}>
   {#each members as { wallet, part } (wallet)}
     {@const isOwn = own !== null && isSameAddress(own, wallet)}
     <li class={{ own: isOwn }}>
       <strong>{isOwn ? t("seats.you", { name: part }) : part}</strong>
-      <span class="number muted">{isWhole ? wallet : short(wallet)}</span>
+      {#if isWhole}<HexValue value={wallet} />{:else}<span class="number muted">{short(wallet)}</span>{/if}
     </li>
   {/each}
 </ul>
@@ -36,6 +37,15 @@
     border-radius: var(--radius-input);
     background: var(--surface-2);
     overflow-wrap: anywhere;
+  }
+  .lines {
+    overflow: hidden;
+    border-radius: var(--radius-input);
+    font-size: var(--size-1);
+  }
+  .lines li {
+    padding-block: 1px;
+    border-radius: 0;
   }
   .tiles li {
     flex-direction: column;

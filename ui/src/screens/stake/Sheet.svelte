@@ -2,7 +2,10 @@
   import type { SheetParty } from "$api";
 
   import Disclosure from "../../components/Disclosure.svelte";
+  import HexText from "../../components/HexText.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import { short } from "../../lib/format";
+  import { isValidatorKey } from "../../lib/hex";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import RealMoney from "../RealMoney.svelte";
@@ -18,6 +21,7 @@
     test,
     pays,
     hidesAddresses = false,
+    validator = null,
     risks = [],
     recipients = [],
     isMessage = false,
@@ -29,6 +33,8 @@
     pays: boolean;
     /** Whether the payer must take the withdrawal address from a wallet. */
     hidesAddresses?: boolean;
+    /** Key of the validator that gets the money. The app refuses a transaction with any other key. */
+    validator?: string | null;
     /** Warnings of the app, which the node cannot leave out. */
     risks?: readonly string[];
     /** Receivers of several transfers, in place of the contract that makes them. */
@@ -49,8 +55,19 @@
     <dt>{term}</dt>
     <dd>
       {name}
-      {#if address !== null}<span class="number muted">{shortens ? short(address) : address}</span>{/if}
+      {#if address !== null && shortens && !isValidatorKey(address)}
+        <span class="number muted">{short(address)}</span>
+      {:else if address !== null}
+        <HexValue value={address} />
+      {/if}
     </dd>
+  </div>
+{/snippet}
+
+{#snippet key(value: string)}
+  <div>
+    <dt>{t("sheet.validatorKey")}</dt>
+    <dd><HexValue {value} /></dd>
   </div>
 {/snippet}
 
@@ -63,11 +80,12 @@
   {@attach focused}
 >
   {#if sheet === undefined}
-    {#each explanation.effects as effect, position (position)}<p>{effect}</p>{/each}
+    {#each explanation.effects as effect, position (position)}<p><HexText text={effect} /></p>{/each}
+    {#if validator !== null}<dl>{@render key(validator)}</dl>{/if}
   {:else}
     <div>
       {#if sheet.amount !== null}<Figure amount={sheet.amount} />{/if}
-      <p>{sheet.effect}</p>
+      <p><HexText text={sheet.effect} /></p>
     </div>
     <dl class:several={recipients.length > 0}>
       {#if sheet.amount === null && !isMessage}<div>
@@ -80,6 +98,7 @@
       {:else}
         {@render party(t("sign.to"), sheet.to)}
       {/each}
+      {#if validator !== null}{@render key(validator)}{/if}
       {#if practice === null}
         <div>
           <dt>{t("plan.network")}</dt>
@@ -110,7 +129,7 @@
 <style>
   /* Wide enough for a name and its address in one line. */
   :global(dialog[open]:has(.transaction)) {
-    width: min(41rem, 100vw - 2rem);
+    width: min(50rem, 100vw - 2rem);
   }
   p {
     max-width: none;
@@ -125,8 +144,8 @@
   }
   dl > div {
     display: grid;
-    grid-template-columns: 5.5rem minmax(0, 1fr);
-    padding-block: var(--space-1);
+    grid-template-columns: 6.5rem minmax(0, 1fr);
+    padding-block: 0.125rem;
   }
   dt {
     color: var(--text-muted);

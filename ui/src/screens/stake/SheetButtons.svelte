@@ -43,24 +43,26 @@
 {#snippet back()}<Button kind="quiet" disabled={busy} onclick={onback}>{t("setup.back")}</Button>{/snippet}
 
 {#if phrase === null}
-  {#if practice !== null}
-    <p class="small muted">{t("demo.walletText")}</p>
-  {:else if ways === "browser"}
-    <p class="small muted">{hint}</p>
-  {/if}
-  <div class="buttons">
-    <Button kind="first" disabled={busy || !isReady} onclick={confirm}>{act}</Button>
-    {#if ways === "any" && practice === null}
-      <Button
-        disabled={busy || !isReady}
-        onclick={() => {
-          onconfirm(false);
-        }}
-      >
-        {t("sign.otherWays")}
-      </Button>
+  <div class="row end">
+    {#if practice !== null}
+      <p class="small muted">{t("demo.walletText")}</p>
+    {:else if ways === "browser"}
+      <p class="small muted">{hint}</p>
     {/if}
-    {@render back()}
+    <div class="buttons">
+      <Button kind="first" disabled={busy || !isReady} onclick={confirm}>{act}</Button>
+      {#if ways === "any" && practice === null}
+        <Button
+          disabled={busy || !isReady}
+          onclick={() => {
+            onconfirm(false);
+          }}
+        >
+          {t("sign.otherWays")}
+        </Button>
+      {/if}
+      {@render back()}
+    </div>
   </div>
 {:else}
   <div class="stack gap-2 phrase">
@@ -69,6 +71,11 @@
 {/if}
 
 <style>
+  /* The hint is read first, but shares a line with the buttons to leave room for warnings. */
+  .end > p {
+    flex: 1 1 16rem;
+    order: 1;
+  }
   @media (min-width: 720px) {
     .phrase {
       grid-template-columns: minmax(0, 1fr) auto;

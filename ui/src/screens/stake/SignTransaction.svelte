@@ -6,6 +6,7 @@
   import Button from "../../components/Button.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
+  import HexText from "../../components/HexText.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
@@ -86,7 +87,10 @@
 
 <div class="stack">
   {#if practice === null && stage !== "sent"}
-    <p class="decoded">{t("sign.decoded", { title: transaction.title })}</p>
+    <div class="decoded">
+      <p class="small muted">{t("sign.decoded")}</p>
+      <p><HexText text={transaction.title} /></p>
+    </div>
     {#if server.isUsed}<p><strong>{t("server.compare")}</strong></p>{/if}
   {/if}
   {#if practice !== null && stage !== "sent"}
@@ -126,6 +130,15 @@
 </div>
 
 <style>
+  /* As wide as the summary before it. */
+  :global(dialog[open]:has(.decoded)) {
+    width: min(50rem, 100vw - 2rem);
+  }
+  .decoded {
+    padding: var(--space-2) var(--space-4);
+    border-radius: var(--radius-card);
+    background: var(--bg);
+  }
   .decoded,
   .number {
     overflow-wrap: anywhere;

@@ -4,10 +4,10 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
-  import Copy from "../../components/Copy.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import Notice from "../../components/Notice.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import { when } from "../../lib/format";
@@ -127,15 +127,16 @@
     <Card quiet={current.length + reply.pending.length > 0}>
       <Actions {offers} />
     </Card>
+    <Card title={t("sheet.validatorKey")} quiet>
+      <HexValue value={orderedKey(validator, reply.pubkey)} copyAs={t("sheet.validatorKey")} />
+    </Card>
     <Card title={t("exit.address")} quiet>
       <div class="stack">
         {#if reply.withdrawal_address === null}
           <p>{t("stake.noAddress")}</p>
         {:else if chosen?.kind !== "add"}
           <!-- The payer of a top-up takes the address from a wallet. -->
-          <p class="number">
-            {reply.withdrawal_address}<Copy text={reply.withdrawal_address} what={t("exit.address")} />
-          </p>
+          <p><HexValue value={reply.withdrawal_address} copyAs={t("exit.address")} /></p>
           <Controller address={reply.withdrawal_address} />
         {/if}
         <EmergencySheet about={t("stake.sheetText")} stake={() => Promise.resolve(reply)} />

@@ -76,6 +76,20 @@
   const fileFor = $derived(way === "launchpad" || way === "manager" ? way : null);
   const hasForm = $derived(hasAmount || kind === "move" || needsAddress);
   const heading = $derived(kind === "deposit" ? t(`pay.way.${way}`) : t(`stake.action.${kind}`));
+  const title = $derived.by(() => {
+    if (step.kind === "asking") return heading;
+    if (kind !== "deposit") return (step.reply.sheet ?? step.reply).title;
+
+    // The node's title abbreviates the key, which would invite a comparison of eight digits.
+    const paid = step.reply.sheet?.amount ?? null;
+    return paid === null ? heading : t("deposit.amountTitle", { amount: paid });
+  });
+  const serverRisks = $derived.by(() => {
+    if (!server.isUsed) return [];
+    if (kind === "move") return [t("server.moveRisk")];
+    if (!pays) return [];
+    return [t(fileFor === null ? "server.risk" : "server.fileRisk")];
+  });
   const amount = $derived(hasAmount ? gweiIn(network, typed) : null);
   const missing = $derived.by(() => {
     if (needsAddress && addressIn(pasted) === null) return t("pay.needsAddress");
@@ -120,7 +134,7 @@
   });
 </script>
 
-<Dialog title={step.kind === "asking" ? heading : (step.reply.sheet ?? step.reply).title} {onclose}>
+<Dialog {title} {onclose}>
   <div class="stack">
     {#if step.kind === "signing"}
       <SignTransaction
@@ -157,7 +171,8 @@
         {test}
         pays={pays || kind === "move"}
         hidesAddresses={bySender}
-        risks={server.isUsed && (pays || kind === "move") ? [t(pays ? "server.risk" : "server.moveRisk")] : []}
+        validator={pays && fileFor === null ? step.request.validator : null}
+        risks={serverRisks}
       />
       <SheetButtons
         ways={fileFor !== null ? "file" : bySender ? "browser" : pays ? "choice" : "any"}

@@ -2,8 +2,10 @@
   import type { Transaction } from "$api";
 
   import Copy from "../../components/Copy.svelte";
+  import HexText from "../../components/HexText.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
-  import { dataOf, groupsOf, valueOf } from "./transaction";
+  import { dataOf, valueOf } from "./transaction";
 
   /** Values of a transaction as a wallet shows them, with the meaning of its digits. `copies`: whether they have buttons to copy them. */
   let { transaction, copies = false }: { transaction: Transaction; copies?: boolean } = $props();
@@ -13,7 +15,7 @@
 {#snippet line(what: string, text: string, unit = "")}
   <dt>{what}</dt>
   <dd class="number">
-    {text}
+    <HexText {text} />
     {unit}{#if copies}<Copy {text} {what} />{/if}
   </dd>
 {/snippet}
@@ -29,9 +31,7 @@
     {t("sign.digits")}{#if copies}<Copy text={dataOf(transaction)} what={t("sign.data")} />{/if}
     {#each transaction.parts as { digits, meaning }, position (position)}
       <p class="small muted">{meaning}</p>
-      <code class="box">
-        {#each groupsOf(digits) as group, at (at)}<span>{group}</span>{/each}
-      </code>
+      <code class="box"><HexValue value={digits} /></code>
     {/each}
   </dd>
 </dl>
@@ -50,10 +50,5 @@
   }
   dd {
     overflow-wrap: anywhere;
-  }
-  /* No spaces between the groups, so that selected digits can be pasted. */
-  code span {
-    display: inline-block;
-    margin-inline-end: 1ch;
   }
 </style>

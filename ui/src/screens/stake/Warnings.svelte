@@ -1,4 +1,5 @@
 <script lang="ts">
+  import HexText from "../../components/HexText.svelte";
   import Notice from "../../components/Notice.svelte";
 
   /** Warnings in one box. Without any, it shows nothing. */
@@ -8,7 +9,7 @@
 {#if warnings.length > 0}
   <Notice {tone}>
     <ul class="stack gap-2">
-      {#each warnings as warning, position (position)}<li>{warning}</li>{/each}
+      {#each warnings as warning, position (position)}<li><HexText text={warning} /></li>{/each}
     </ul>
   </Notice>
 {/if}

@@ -9,11 +9,6 @@ export function dataOf({ parts }: Pick<Transaction, "parts">): string {
   return `0x${parts.map(({ digits }) => digits).join("")}`;
 }
 
-/** Digits in groups of eight, to compare them. */
-export function groupsOf(digits: string): string[] {
-  return digits.match(/.{1,8}/g) ?? [];
-}
-
 /** Exact value of a transaction in whole coins. */
 export function valueOf({ value_wei: wei, chain_id: chain }: Pick<Transaction, "value_wei" | "chain_id">): {
   amount: string;

@@ -4,15 +4,17 @@
 
   import { asUiError } from "../../backend/errors";
   import Copy from "../../components/Copy.svelte";
+  import HexValue from "../../components/HexValue.svelte";
   import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import ExplorerLink from "./ExplorerLink.svelte";
 
-  /** Name and key of a validator. The name can be changed in place. */
-  let { pubkey }: { pubkey: string } = $props();
+  /** Name and key of a validator. The name can be changed in place. `isWhole`: someone may compare the key. */
+  let { pubkey, isWhole = false }: { pubkey: string; isWhole?: boolean } = $props();
   const app = useApp();
   const label = $derived(app.validators.labelOf(pubkey));
+  const showsWholeKey = $derived(isWhole || app.preferences.technical);
   /** New name while it is typed. */
   let typed = $state<string | null>(null);
 
@@ -51,7 +53,7 @@
   }
 </script>
 
-<span class="validator">
+<span class={["validator", { whole: showsWholeKey }]}>
   {#if typed !== null}
     <input
       type="text"
@@ -68,10 +70,11 @@
     />
   {:else}
     {#if label !== null}<strong>{label}</strong>{/if}
-    <span class="number" title={pubkey}>{app.preferences.technical ? pubkey : short(pubkey)}</span><Copy
-      text={pubkey}
-      what={t("deposit.key")}
-    />
+    {#if showsWholeKey}
+      <HexValue value={pubkey} copyAs={t("deposit.key")} />
+    {:else}
+      <span class="number" title={pubkey}>{short(pubkey)}</span><Copy text={pubkey} what={t("deposit.key")} />
+    {/if}
     <button
       type="button"
       aria-label={t("validator.rename", { key: short(pubkey) })}
@@ -88,8 +91,10 @@
   .validator {
     overflow-wrap: break-word;
   }
-  .number {
-    word-break: break-all;
+  .whole {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
   }
   strong {
     margin-inline-end: var(--space-2);

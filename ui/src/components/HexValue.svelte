@@ -1,0 +1,54 @@
+<script lang="ts">
+  import { groupsOf, isValidatorKey } from "../lib/hex";
+  import Copy from "./Copy.svelte";
+
+  /** A whole address, hash or key, in groups that people can read to each other. */
+  let {
+    value,
+    copyAs,
+  }: {
+    value: string;
+    /** Name of the value. With it, there is a button to copy the value. */
+    copyAs?: string | undefined;
+  } = $props();
+</script>
+
+<span class={{ key: isValidatorKey(value) }}>
+  <span class="hex">
+    {#each groupsOf(value) as group, position (position)}<span>{group}</span>{/each}
+  </span>{#if copyAs !== undefined}<Copy text={value} what={copyAs} />{/if}
+</span>
+
+<style>
+  .hex {
+    font-family: var(--font-mono);
+    font-size: var(--size-1);
+    font-variant-ligatures: none;
+    font-weight: 400;
+    -webkit-user-select: all;
+    user-select: all;
+  }
+  /* The gaps are margins, so a selection is copied without spaces. */
+  .hex > span {
+    display: inline-block;
+    margin-inline-end: 0.75ch;
+  }
+  .hex > :last-child {
+    margin-inline-end: 0;
+  }
+  .key {
+    display: flex;
+    align-items: center;
+  }
+  /* Two lines of twelve groups next to the 0x, so that both people see the same lines. */
+  .key > .hex {
+    max-width: 61ch;
+    padding-inline-start: 2.75ch;
+  }
+  .key > .hex > :first-child {
+    margin-inline-start: -2.75ch;
+  }
+  .key > :global(button) {
+    flex: none;
+  }
+</style>
