@@ -226,11 +226,31 @@ fn commands_find_the_node_of_the_app_before_it_has_a_cluster() {
         node.assert_in_time(deadline, format_args!("a running node, not {}", ask(&["status"])));
         std::thread::sleep(Duration::from_millis(20));
     }
+    assert!(!ask(&["status"]).contains("Using the data"), "there's only one node");
+
     // A script may run in the wrong folder.
     let refused = command(&["stop", "--yes"]).output().expect("hearth starts");
     let folder = data_dir.display().to_string();
     let text = output_text(&refused);
-    assert!(!refused.status.success() && text.contains(&format!("add --data-dir {folder}")), "{text}");
+    assert!(
+        !refused.status.success() && text.contains(&format!("hearth stop --yes --data-dir {folder}")),
+        "{text}"
+    );
+    assert!(!text.contains("hearth run"), "that would create a second node: {text}");
+
+    let checkout = here.join("hearth");
+    std::fs::create_dir_all(checkout.join(".git")).expect("the folder is ours");
+    let reaches_node = format!("hearth status --data-dir {folder}");
+    let text = ask(&["charon", "create", "enr"]);
+    assert!(text.contains("won't create a node") && text.contains(&reaches_node), "{text}");
+    assert!(!checkout.join("charon-enr-private-key").exists());
+
+    std::fs::remove_dir_all(&checkout).expect("the folder is ours");
+    let text = ask(&["charon", "create", "enr"]);
+    assert!(text.contains("this is a second node") && text.contains(&reaches_node), "{text}");
+    let text = ask(&["status"]);
+    assert!(text.contains("Another node is still running") && text.contains(&reaches_node), "{text}");
+
     let stopped = ask(&["stop", "--yes", "--data-dir", &folder]);
     assert!(stopped.contains(&format!("hearth run --wait-for-cluster --data-dir {folder}")), "{stopped}");
     assert!(node.wait(), "{}", node.log());

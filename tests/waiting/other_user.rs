@@ -1,4 +1,4 @@
-//! Another user of the computer tries to reach a node's socket and files.
+//! Another user of the computer tries to reach a node's socket and files, and root uses that user's node.
 
 #![allow(
     clippy::print_stdout,
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use hearth_testkit::missing;
-use hearth_tests::TestCluster;
+use hearth_tests::{TestCluster, hearth, output_text};
 use hearth_types::Slot;
 use tempfile::TempDir;
 
@@ -151,4 +151,51 @@ async fn another_user_reaches_neither_the_socket_nor_a_file() {
     let from = cluster.epochs_pass(2).await;
     assert!(!cluster.votes_since(from).is_empty(), "{}", cluster.log(1));
     assert!(cluster.ask(1, &["status"]).contains("friends"), "the owner gets no response");
+}
+
+#[test]
+#[ignore = "needs root: `cargo xtask test --long` runs it"]
+fn sudo_leaves_no_file_in_the_home_of_its_user_and_a_container_still_works() {
+    let place = tempfile::tempdir().expect("a temporary folder");
+    let home = place.path().join("maya");
+    let volume = place.path().join("volume");
+    let node = home.join(".local/share/hearth");
+    for folder in [&node.join("run"), &volume] {
+        fs::create_dir_all(folder).expect("the folder is ours");
+    }
+    fs::write(node.join("hearth.lock"), "").expect("the folder is ours");
+
+    // A number without an account, as on macOS.
+    let given = Command::new("chown").args(["-R", "54321"]).args([&home, &volume]).output();
+    if !given.is_ok_and(|output| output.status.success()) {
+        missing("a folder of another user needs root: sudo is not tested");
+        return;
+    }
+
+    let as_root = |words: &str| {
+        let mut command = Command::new(hearth());
+        command.args(words.split(' ')).current_dir(place.path());
+        command.env_remove("SUDO_USER").env_remove("DOAS_USER");
+        command
+    };
+    for words in [
+        "charon create enr",
+        "charon create enr --data-dir maya/.local/share/hearth",
+        "charon create enr --data-dir maya/new",
+        "backup create maya/backup",
+        "doctor report maya/report.zip",
+        "stop --yes",
+        "prepare-service",
+    ] {
+        let mut sudo = as_root(words);
+        sudo.envs([("SUDO_USER", "hearth-test"), ("SUDO_UID", "54321")]);
+        let output = sudo.env("SUDO_HOME", &home).env("HOME", &home).output().expect("hearth starts");
+        let text = output_text(&output);
+        assert!(!output.status.success() && text.contains("Run it as hearth-test"), "{words}: {text}");
+    }
+    let of_root = Command::new("find").arg(&home).args(["-user", "0"]).output().expect("find starts");
+    assert_eq!(String::from_utf8_lossy(&of_root.stdout), "");
+
+    let output = as_root("charon create enr --data-dir volume").output().expect("hearth starts");
+    assert!(output.status.success(), "{}", output_text(&output));
 }

@@ -1,110 +1,231 @@
-//! Default data folder of all commands: `hearth` in the current folder.
+//! The data directory that a command works on, and what the user is told about it.
 //!
-//! Earlier versions used Charon's `.charon` in most commands. If such a folder is in use, the command keeps it
-//! and prints a message. Commands that need an existing folder find that of the app from any other one.
+//! The default is `hearth` in the current directory. A command that needs an existing node also finds the one of the
+//! service and the app.
 
-use std::ffi::OsString;
+mod choice;
+mod contents;
+mod known;
+mod same_command;
+
 use std::path::{Path, PathBuf};
-use std::sync::Once;
+use std::sync::{Once, OnceLock};
 
 use anyhow::bail;
 use hearth_cluster::{VerifyOptions, show};
 use hearth_home::folder::{LOCK, cluster_folders};
-use hearth_types::system::System;
 
-use crate::output;
+use self::choice::Choice;
+use self::contents::Contents;
+pub(crate) use self::contents::has_node;
+use self::known::user_default;
+pub(crate) use self::known::{KnownNode, nodes_of_home, other_nodes, remember, service_directory};
+use self::same_command::command_line;
+pub(crate) use self::same_command::same_command;
+use crate::failure::Coded;
+use crate::{invocation, output};
 
-const FOLDER: &str = "hearth";
-const EARLIER: &str = ".charon";
+pub(crate) const DEFAULT: &str = "hearth";
 
-/// Files and folders that identify the data folder of a node.
-const OF_A_NODE: [&str; 6] = [
-    "charon-enr-private-key",
-    "cluster-lock.json",
-    "cluster-definition.json",
-    "settings.toml",
-    "hearth.lock",
-    "clusters",
-];
-/// Files that Charon does not create.
-const OF_HEARTH: [&str; 2] = ["slashing.sqlite", "settings.toml"];
-
-/// Variables of Charon for its folder: two files in it, and the folder itself.
-const VARIABLES: [&str; 3] = ["CHARON_LOCK_FILE", "CHARON_PRIVATE_KEY_FILE", "CHARON_DATA_DIR"];
-
-/// Data folder, with a message if the choice needs one.
-type Choice = (PathBuf, Option<String>);
-
-/// Returns the given folder, or the default one, for commands that may create it. Prints a message once if the choice needs one.
-pub(crate) fn new_folder(given: Option<&Path>) -> PathBuf {
-    given.map_or_else(|| announced(default_folder()), Path::to_owned)
-}
-
-/// Same as [`new_folder`], for commands that need an existing one. If there is no data folder here, they use that
-/// of the app. With `--yes` they do not, because a script in the wrong folder could stop that node.
+/// The directory of a command that needs an existing node.
 pub(crate) fn data_folder(given: Option<&Path>) -> PathBuf {
-    let choose = || {
-        let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-        let app = System::THIS.folder_of_app(variable, std::env::home_dir());
-        or_that_of_the_app(
-            or_here(default_folder(), Path::new(".")),
-            app,
-            std::env::args_os().any(|word| word == "--yes"),
-        )
-    };
-    given.map_or_else(|| announced(choose()), Path::to_owned)
-}
-
-fn announced((folder, notice): Choice) -> PathBuf {
     static SHOWN: Once = Once::new();
-    SHOWN.call_once(|| notice.into_iter().for_each(output::stderr_line));
-    folder
+
+    let directory = node_folder(given);
+    if given.is_none() && invocation::is_confirmed() {
+        SHOWN.call_once(explain_skipped_default);
+    }
+    directory
 }
 
-fn default_folder() -> Choice {
-    let here = Path::new("");
-    match named(here, |name| std::env::var(name).ok()) {
-        Some((folder, notice)) => (folder, Some(notice)),
-        None => {
-            let (folder, notice) = usual(here);
-            (folder.into(), notice)
+/// Like [`data_folder`], for a caller that points to the user's other nodes itself if this directory has none.
+pub(crate) fn node_folder(given: Option<&Path>) -> PathBuf {
+    let directory = given.unwrap_or_else(|| announce(existing_default()));
+    invocation::use_data_dir(directory);
+    directory.to_owned()
+}
+
+/// Like [`data_folder`], for commands that have always preferred `hearth` to `.charon`.
+pub(crate) fn imported_folder(given: Option<&Path>) -> PathBuf {
+    let default = Path::new(DEFAULT);
+    if given.is_none() && has_node(default) {
+        return node_folder(Some(announce(&Choice::plain_default())));
+    }
+    data_folder(given)
+}
+
+/// The directory of a command that may create a node.
+///
+/// Errors: the default directory is used for something else.
+pub(crate) fn new_folder(given: Option<&Path>) -> anyhow::Result<PathBuf> {
+    if given.is_some() {
+        return Ok(node_folder(given));
+    }
+    accept_for_new_node(&local_default())
+}
+
+/// The checks of [`new_folder`], for an import. Its source is `.charon`, so the default is always `hearth`.
+pub(crate) fn check_import_default() -> anyhow::Result<()> {
+    accept_for_new_node(&Choice::plain_default()).map(drop)
+}
+
+/// The directory that [`new_folder`] is going to choose. Prints nothing.
+pub(crate) fn default_for_new_node() -> PathBuf {
+    local_default().directory
+}
+
+/// The directory that [`data_folder`] is going to choose. Prints nothing.
+pub(crate) fn default_for_existing_node() -> PathBuf {
+    existing_default().directory.clone()
+}
+
+/// Keeps a node's files out of a default directory that's used for something else.
+pub(crate) fn refuse_unrelated(directory: &Path) -> anyhow::Result<()> {
+    let Contents::Unrelated(entry) = Contents::read(directory) else { return Ok(()) };
+    let reason = format!(
+        "Hearth won't create a node in {}, because that directory is used for something else (it contains {}).",
+        shown(directory),
+        output::plain(&entry)
+    );
+
+    let next_step = match (other_nodes(directory).first(), user_default()) {
+        (Some(node), _) => {
+            format!("{}\nFor a second node, add --data-dir with a new directory.", point_to_existing(node))
         }
+        (None, Some(usual)) => {
+            format!("Choose a data directory, such as the usual one:\n  {}", retry_with(&usual))
+        }
+        (None, None) => "Choose a data directory with --data-dir.".to_owned(),
+    };
+    Err(Coded::new("data_dir_occupied", format!("{reason}\n{next_step}")).into())
+}
+
+/// Where the user can create their first node, if the default directory is used for something else.
+pub(crate) fn replacement_for(directory: &Path) -> Option<PathBuf> {
+    if matches!(Contents::read(directory), Contents::Unrelated(_)) { user_default() } else { None }
+}
+
+/// The user's command with another data directory, or the option to add if the command can't be repeated.
+pub(crate) fn retry_with(directory: &Path) -> String {
+    same_command(Some(directory))
+        .unwrap_or_else(|| format!("the same command with --data-dir {}", output::argument(directory)))
+}
+
+/// The command that shows the node in `directory`.
+pub(crate) fn status_command(directory: &Path) -> String {
+    format!("hearth status --data-dir {}", output::argument(directory))
+}
+
+/// A directory's full path, for a sentence.
+pub(crate) fn shown(directory: &Path) -> String {
+    output::plain(&absolute(directory).display().to_string())
+}
+
+pub(crate) fn absolute(directory: &Path) -> PathBuf {
+    std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned())
+}
+
+fn local_default() -> Choice {
+    Choice::local(Path::new(""), |name| std::env::var(name).ok())
+}
+
+/// Chosen once, so that a command can't switch to another node halfway.
+fn existing_default() -> &'static Choice {
+    static CHOICE: OnceLock<Choice> = OnceLock::new();
+
+    CHOICE.get_or_init(|| {
+        // With --yes nobody is asked, so a script in the wrong directory could stop that node.
+        let user_default = if invocation::is_confirmed() { None } else { user_default() };
+        local_default().or_existing(Path::new("."), user_default)
+    })
+}
+
+fn accept_for_new_node(choice: &Choice) -> anyhow::Result<PathBuf> {
+    if choice.is_vacant() {
+        refuse_unrelated(&choice.directory)?;
+        announce_new(&choice.directory);
+    }
+    Ok(node_folder(Some(announce(choice))))
+}
+
+fn announce_new(directory: &Path) {
+    output::stderr_line(format!("Using a new data directory, {}.", shown(directory)));
+    if let Some(node) = other_nodes(directory).first() {
+        output::stderr_line(format!("Warning: this is a second node. {}", point_to_existing(node)));
     }
 }
 
-/// Replaces a folder without a node by the current one, if a node has run in that.
-fn or_here((folder, notice): Choice, here: &Path) -> Choice {
-    let is_inside = notice.is_none() && !has(&folder, &OF_A_NODE) && has(here, &["hearth.lock"]);
-    if is_inside {
-        (here.to_owned(), Some("Using this folder as the data folder.".into()))
-    } else {
-        (folder, notice)
-    }
+/// Names the chosen directory if the user could have meant another one. Does so only once.
+fn announce(choice: &Choice) -> &Path {
+    static SHOWN: Once = Once::new();
+
+    SHOWN.call_once(|| {
+        let directory = &choice.directory;
+        if let Some(notice) = notice(choice, rival_node(directory).as_ref()) {
+            output::stderr_line(notice);
+        }
+        if Contents::read(directory) == Contents::NodeInCheckout {
+            output::stderr_line(format!(
+                "Warning: your node's data directory, {}, is also a source checkout. Cleaning or deleting it would \
+                 destroy the node's keys and signing history. Stop the node, and move its files to a directory of \
+                 their own.",
+                shown(directory)
+            ));
+        }
+    });
+    &choice.directory
 }
 
-/// Replaces a folder without a node by that of the app's node, unless a variable names it. A node without a cluster
-/// counts as well. `is_confirmed`: the command asks no question, so the owner has to name the other folder.
-fn or_that_of_the_app((folder, notice): Choice, app: Option<PathBuf>, is_confirmed: bool) -> Choice {
-    let is_free = notice.is_none() && !has(&folder, &OF_A_NODE);
-    match app.filter(|app| is_free && has(app, &OF_A_NODE)) {
-        Some(app) if is_confirmed => {
-            let app = output::argument(&app);
-            let notice = format!("There is no data folder here. For the node of the app, add --data-dir {app}");
-            (folder, Some(notice))
-        }
-        Some(app) => {
-            let notice = format!(
-                "Using the data folder of the app, {}, because there is none here. To use another one, add \
-                 --data-dir DIR",
-                output::argument(&app)
-            );
-            (app, Some(notice))
-        }
-        None => (folder, notice),
+/// Another node that the user could have meant. Old directories of stopped nodes don't count.
+fn rival_node(directory: &Path) -> Option<KnownNode> {
+    if !has_node(directory) {
+        return None;
     }
+
+    let usual = user_default().as_deref().map(absolute);
+    other_nodes(directory).into_iter().find(|node| node.is_running || Some(&node.directory) == usual.as_ref())
 }
 
-/// Data folder of a lock, a node key or a folder of key shares. Returns `None` for another name, because nodes
+fn notice(choice: &Choice, rival: Option<&KnownNode>) -> Option<String> {
+    let using = match &choice.reason {
+        Some(reason) => {
+            format!("Using the data directory {}, because {reason}.", output::argument(&choice.directory))
+        }
+        None if rival.is_some() => format!("Using the data directory {}.", shown(&choice.directory)),
+        None => return None,
+    };
+
+    let alternative = match rival {
+        Some(node) => format!("For your other node, add --data-dir {}", output::argument(&node.directory)),
+        None => "To use another one, add --data-dir DIR".to_owned(),
+    };
+    Some(format!("{using} {alternative}"))
+}
+
+/// Says which node a command would have found without `--yes`.
+fn explain_skipped_default() {
+    if !existing_default().is_vacant() {
+        return;
+    }
+    let Some(usual) = user_default().filter(|directory| has_node(directory)) else { return };
+
+    output::stderr_line(format!(
+        "There's no node in {}, and with --yes Hearth doesn't look elsewhere. For your node, add --data-dir {}",
+        shown(&existing_default().directory),
+        output::argument(&usual)
+    ));
+}
+
+fn point_to_existing(node: &KnownNode) -> String {
+    format!(
+        "You already have a {}node in {}. To see it:\n  {}",
+        if node.is_running { "running " } else { "" },
+        shown(&node.directory),
+        status_command(&node.directory)
+    )
+}
+
+/// The data directory of a lock, a node key or a directory of key shares. Returns `None` for another name, because nodes
 /// read only these.
 pub(crate) fn folder_of(file: &str) -> Option<PathBuf> {
     let file = Path::new(file);
@@ -117,34 +238,12 @@ pub(crate) fn folder_of(file: &str) -> Option<PathBuf> {
     Some(if folder.as_os_str().is_empty() { ".".into() } else { folder.to_owned() })
 }
 
-/// Folder that Charon's variables name, with a message. They do not count next to the folder of a Hearth node,
-/// because it has a signing history.
-fn named(here: &Path, variable: impl Fn(&str) -> Option<String>) -> Option<(PathBuf, String)> {
-    if has(&here.join(FOLDER), &OF_A_NODE) || has(&here.join(EARLIER), &OF_HEARTH) {
-        return None;
-    }
-    VARIABLES.iter().find_map(|name| {
-        let value = variable(name).filter(|value| !value.is_empty())?;
-        let folder = if name.ends_with("_FILE") { folder_of(&value)? } else { value.into() };
-        let notice = format!("Using the data folder {}, because of {name}", output::argument(&folder));
-        Some((folder, notice))
-    })
-}
-
-/// Same as [`data_folder`], for commands that have always used `hearth`.
-pub(crate) fn imported_folder(given: Option<&Path>) -> PathBuf {
-    match given {
-        None if has(Path::new(FOLDER), &OF_A_NODE) => FOLDER.into(),
-        given => data_folder(given),
-    }
-}
-
 /// Folder of the cluster in a data folder, for commands that use the files of one cluster. The app has all its
 /// clusters in `clusters/`, also the first one.
 ///
 /// Errors: there are several. The message has the same command for each of them.
 pub(crate) fn cluster_folder(data_folder: PathBuf) -> anyhow::Result<PathBuf> {
-    only_cluster(data_folder, |cluster| command_for(cluster, std::env::args_os()))
+    only_cluster(data_folder, |cluster| command_line(std::env::args_os(), Some(cluster)))
 }
 
 /// Same as [`cluster_folder`]. `command`: this command with another folder.
@@ -174,56 +273,30 @@ pub(crate) fn only_cluster(data_folder: PathBuf, command: impl Fn(&Path) -> Stri
     }
 }
 
-/// Message with the next steps, for a command that needs a cluster in this folder.
+/// The next step for a command that needs a cluster in this directory.
 pub(crate) fn no_cluster(folder: &Path) -> String {
-    format!(
-        "{} has no cluster. If your node has another folder, add --data-dir with it. Otherwise create a cluster with the other \
-         operators: start `hearth run --wait-for-cluster`, then use `hearth cluster create` or `hearth cluster join`. Or import one \
-         (hearth charon import)",
-        folder.display()
-    )
-}
-
-/// Command line of this process with the folder of a cluster as its data folder.
-fn command_for(cluster: &Path, given: impl IntoIterator<Item = OsString>) -> String {
-    let mut words = vec!["hearth".to_owned()];
-    let mut given = given.into_iter().skip(1);
-    while let Some(word) = given.next() {
-        if word == "--data-dir" {
-            let _replaced = given.next();
-        } else if !word.to_string_lossy().starts_with("--data-dir=") {
-            words.push(output::argument(Path::new(&word)));
-        }
+    let reason = format!("{} has no cluster.", shown(folder));
+    let others = other_nodes(folder);
+    let with_cluster =
+        others.iter().find(|node| cluster_folders(&node.directory).is_ok_and(|all| !all.is_empty()));
+    if let Some(node) = with_cluster {
+        return format!("{reason} {}", point_to_existing(node));
     }
-    format!("{} --data-dir {}", words.join(" "), output::argument(cluster))
-}
+    if let Some(node) = others.first()
+        && !has_node(folder)
+    {
+        return format!("{reason} {}", point_to_existing(node));
+    }
 
-fn has(folder: &Path, marks: &[&str]) -> bool {
-    marks.iter().any(|mark| folder.join(mark).exists())
-}
-
-/// Default data folder in `here`, with a message if the choice needs one.
-fn usual(here: &Path) -> (&'static str, Option<String>) {
-    let has = |folder: &str, marks: &[&str]| has(&here.join(folder), marks);
-    let using = |folder: &'static str, reason: &str| {
-        (
-            folder,
-            Some(format!(
-                "Using the data folder {folder}, because {reason}. To use another one, add --data-dir DIR"
-            )),
-        )
+    let start = match replacement_for(folder) {
+        Some(usual) => format!("hearth run --wait-for-cluster --data-dir {}", output::argument(&usual)),
+        None => "hearth run --wait-for-cluster".to_owned(),
     };
-    match (has(FOLDER, &OF_A_NODE), has(EARLIER, &OF_A_NODE)) {
-        // A file named `hearth` is the program itself.
-        (false, false) if here.join(FOLDER).is_file() => (EARLIER, None),
-        (_, false) => (FOLDER, None),
-        (false, true) => using(EARLIER, "there is no folder hearth here"),
-        // The node must not change to a folder without its signing history.
-        (true, true) if has(EARLIER, &OF_HEARTH) => {
-            using(EARLIER, "a Hearth node has run on it. There is also a folder hearth")
-        }
-        (true, true) => using(FOLDER, ".charon belongs to Charon"),
-    }
+    format!(
+        "{reason} If your node is in another directory, add --data-dir with it. Otherwise, start the node with \
+         `{start}`, then use `hearth cluster create` or `hearth cluster join`. To bring a cluster over from Charon, use \
+         `hearth charon import`."
+    )
 }
 
 #[cfg(test)]
@@ -249,12 +322,7 @@ mod tests {
             ("cluster with new key shares", &[key, replaced, family], Some("clusters/family")),
             ("several clusters of the app", &[family, office], None),
         ] {
-            let home = tempfile::tempdir().unwrap();
-            for file in files {
-                let file = home.path().join(file);
-                std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-                std::fs::write(file, "").unwrap();
-            }
+            let home = directory_with(files);
             let found = only_cluster(home.path().to_owned(), |cluster| format!("with {}", cluster.display()));
             assert_eq!(found.as_ref().ok(), expected.map(|folder| home.path().join(folder)).as_ref(), "{name}");
             let message = found.err().map(|error| error.to_string()).unwrap_or_default();
@@ -266,103 +334,23 @@ mod tests {
     }
 
     #[test]
-    fn command_for_a_cluster_keeps_all_other_options() {
-        for (given, expected) in [
-            (&["enr"][..], "hearth cluster enr --data-dir home/clusters/a"),
-            (&["enr", "--data-dir", "home", "--verbose"], "hearth cluster enr --verbose --data-dir home/clusters/a"),
-            (
-                &["backup", "create", "--data-dir=home", "my backup"],
-                "hearth backup create \"my backup\" --data-dir home/clusters/a",
-            ),
-        ] {
-            let given = ["/usr/bin/hearth"].iter().chain(given).map(OsString::from);
-            assert_eq!(command_for(Path::new("home/clusters/a"), given), expected);
-        }
+    fn notice_appears_only_if_there_is_a_choice() {
+        let only = Choice::plain_default();
+        assert_eq!(notice(&only, None), None);
+
+        let other = KnownNode { directory: "/srv/node".into(), is_running: true };
+        let with_two_nodes = notice(&only, Some(&other)).unwrap();
+        assert!(with_two_nodes.ends_with("For your other node, add --data-dir /srv/node"), "{with_two_nodes}");
     }
 
-    #[test]
-    fn variables_of_charon_name_a_folder_unless_a_hearth_node_is_here() {
-        let lock = "/opt/charon/.charon/cluster-lock.json";
-        for (files, variables, expected) in [
-            (&[][..], &[("CHARON_LOCK_FILE", lock)][..], Some("/opt/charon/.charon")),
-            (&[], &[("CHARON_PRIVATE_KEY_FILE", "charon-enr-private-key")], Some(".")),
-            (&[], &[("CHARON_DATA_DIR", "node0")], Some("node0")),
-            (&[], &[("CHARON_LOCK_FILE", "other.json"), ("CHARON_DATA_DIR", "node0")], Some("node0")),
-            (&[], &[("CHARON_DATA_DIR", "")], None),
-            (&["hearth"], &[("CHARON_LOCK_FILE", lock)], None),
-            (&[".charon"], &[("CHARON_LOCK_FILE", lock)], None),
-        ] {
-            let here = tempfile::tempdir().unwrap();
-            for folder in files {
-                std::fs::create_dir(here.path().join(folder)).unwrap();
-                std::fs::write(here.path().join(folder).join("slashing.sqlite"), "").unwrap();
-                std::fs::write(here.path().join(folder).join("cluster-lock.json"), "").unwrap();
-            }
-            let variable = |name: &str| {
-                let found = variables.iter().find(|(known, _)| *known == name);
-                found.map(|(_, value)| (*value).to_owned())
-            };
-            let folder = named(here.path(), variable).map(|(folder, _)| folder);
-            assert_eq!(folder, expected.map(PathBuf::from), "{files:?} {variables:?}");
+    /// A temporary directory with these empty files.
+    pub(super) fn directory_with(files: &[&str]) -> tempfile::TempDir {
+        let directory = tempfile::tempdir().unwrap();
+        for file in files {
+            let file = directory.path().join(file);
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+            std::fs::write(file, "").unwrap();
         }
-    }
-
-    #[test]
-    fn commands_find_the_node_of_the_app_if_there_is_none_here() {
-        for (name, files, of_app) in [
-            ("the app has never run", &[][..], false),
-            ("node of the app without a cluster", &["app/hearth.lock"], true),
-            ("another folder of that name", &["here/README.md", "app/hearth.lock"], true),
-            ("a stopped node here", &["here/hearth.lock", "app/hearth.lock"], false),
-            ("an imported cluster here", &["here/cluster-lock.json", "app/hearth.lock"], false),
-        ] {
-            let home = tempfile::tempdir().unwrap();
-            for file in files {
-                let file = home.path().join(file);
-                std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-                std::fs::write(file, "").unwrap();
-            }
-            let [here, app] = ["here", "app"].map(|folder| home.path().join(folder));
-            let choose = |notice, is_confirmed| {
-                let (folder, notice) =
-                    or_that_of_the_app((here.clone(), notice), Some(app.clone()), is_confirmed);
-                (folder == app, notice.is_some())
-            };
-            assert_eq!(choose(None, false), (of_app, of_app), "{name}");
-            assert_eq!(choose(None, true), (false, of_app), "{name}, with --yes");
-            assert_eq!(choose(Some("named by a variable".into()), false), (false, true), "{name}");
-        }
-    }
-
-    #[test]
-    fn folder_of_an_earlier_version_is_used_with_a_message() {
-        for (name, files, expected, has_message) in [
-            ("nothing there", &[][..], "hearth", false),
-            ("only the new one", &["hearth/settings.toml"], "hearth", false),
-            ("another folder of that name", &["hearth/README.md"], "hearth", false),
-            ("the program in the same folder", &["hearth"], ".charon", false),
-            ("of an earlier version", &[".charon/charon-enr-private-key"], ".charon", true),
-            (
-                "imported from Charon",
-                &["hearth/cluster-lock.json", ".charon/cluster-lock.json"],
-                "hearth",
-                true,
-            ),
-            (
-                "a node has run on Charon's",
-                &["hearth/cluster-lock.json", ".charon/cluster-lock.json", ".charon/slashing.sqlite"],
-                ".charon",
-                true,
-            ),
-        ] {
-            let here = tempfile::tempdir().unwrap();
-            for file in files {
-                let file = here.path().join(file);
-                std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-                std::fs::write(file, "").unwrap();
-            }
-            let (folder, notice) = usual(here.path());
-            assert_eq!((folder, notice.is_some()), (expected, has_message), "{name}");
-        }
+        directory
     }
 }

@@ -8,6 +8,8 @@ use hearth_home::{Installation, InstallationError, Keychain, KeychainError, Node
 use keyring::Entry;
 use zeroize::Zeroizing;
 
+use crate::invocation;
+
 /// Name of Hearth's entries.
 const SERVICE: &str = "org.hearth.app";
 /// Longest wait for an entry. The system may ask the user for a password.
@@ -46,7 +48,39 @@ impl Keychain for SystemKeychain {
     }
 }
 
-/// The same keychain, read by another process. So this one gets no connection and no thread that outlives the
+/// Takes the place of the user's keychain for a command with its own state directory, such as a practice run's.
+pub(crate) struct NoKeychain;
+
+impl NoKeychain {
+    fn refusal() -> KeychainError {
+        KeychainError("it isn't used with --state-dir. Set HEARTH_STATE_DIR instead".into())
+    }
+}
+
+impl Keychain for NoKeychain {
+    fn is_open(&self) -> bool {
+        false
+    }
+
+    fn load(&self, _: &str) -> Result<Option<Zeroizing<String>>, KeychainError> {
+        Err(Self::refusal())
+    }
+
+    fn save(&self, _: &str, _: &str) -> Result<(), KeychainError> {
+        Err(Self::refusal())
+    }
+
+    fn delete(&self, _: &str) -> Result<(), KeychainError> {
+        Err(Self::refusal())
+    }
+}
+
+/// Returns `keychain`, unless this command must not touch it.
+pub(crate) fn permitted(keychain: &dyn Keychain) -> &dyn Keychain {
+    if invocation::state_dir().is_some() { &NoKeychain } else { keychain }
+}
+
+/// The user's keychain, read by another process. So this one gets no connection and no thread that outlives the
 /// request.
 #[cfg(target_os = "linux")]
 pub(crate) struct SeparateKeychain;
@@ -161,7 +195,7 @@ fn is_open() -> bool {
 /// without that.
 pub(crate) fn place_secret(installation: &Installation, data_folder: &Path, is_signed_in: bool) {
     let start = NodeStart { data_folder, is_signed_in, now_ms: clock::now().get(), boot: boot() };
-    if let Err(error) = installation.place_secret(&SystemKeychain, &start) {
+    if let Err(error) = installation.place_secret(permitted(&SystemKeychain), &start) {
         tracing::warn!(%error, "cannot move the sealing key");
     }
 }
@@ -173,7 +207,7 @@ pub(crate) fn unlock_when_open(installation: Installation) {
     let keychain = SeparateKeychain;
     #[cfg(not(target_os = "linux"))]
     let keychain = SystemKeychain;
-    if !installation.awaits_keychain() {
+    if !installation.awaits_keychain() || invocation::state_dir().is_some() {
         return;
     }
     std::thread::spawn(move || {
@@ -191,7 +225,7 @@ pub(crate) fn unlock_when_open(installation: Installation) {
 
 /// Makes the secret available to a node that starts before its user signs in.
 pub(crate) fn use_file(installation: &Installation) -> Result<(), InstallationError> {
-    installation.use_file(&SystemKeychain)
+    installation.use_file(permitted(&SystemKeychain))
 }
 
 /// Identifier of the computer's start, or its time in seconds.

@@ -4,7 +4,6 @@ pub(crate) mod log_file;
 mod stopped;
 pub(crate) mod which;
 
-
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -13,44 +12,37 @@ use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
-use hearth_monitor::lifetime::{StopReason, stop_reason};
 use hearth_settings::Settings;
 use hearth_types::ValidatorPubkey;
 
-use crate::data_folder::data_folder;
+pub(crate) use self::stopped::mention_running_nodes;
+use crate::data_folder::{data_folder, node_folder};
 use crate::given::path;
 use crate::output;
 
 /// Options that select the node and the form of the answer.
 #[derive(Args)]
 pub(crate) struct NodeArguments {
-    /// Data folder of the node. Default: hearth, or that of the app if there is none here
+    /// The node's data directory. Default: ./hearth if it has a node, or else that of the service and the app
     #[arg(long, global = true, value_name = "DIR", value_parser = path())]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Print the answer as JSON.
+    /// Print the result as JSON.
     #[arg(long, global = true)]
     pub(crate) json: bool,
 }
 
 impl NodeArguments {
     pub(crate) async fn connect(&self) -> Result<Client, UiError> {
-        match Client::connect(&self.folder(), Role::Cli).await {
+        match Client::connect(&self.socket_folder(), Role::Cli).await {
             Err(error) if error.code == ErrorCode::NotRunning => Err(stopped::explain(error, self).await),
             connected => connected,
         }
     }
 
-    /// Connects to the node for a command that needs no cluster.
+    /// Connects to the node for a command that needs no cluster, so no stake is affected.
     pub(crate) async fn connect_for_setup(&self) -> Result<Client, UiError> {
         self.connect().await.map_err(|error| match error.code {
-            ErrorCode::NotRunning if stop_reason(&self.folder()) != Some(StopReason::Export) => UiError {
-                stake: "Nothing has changed.".into(),
-                remedy: format!(
-                    "Start a node, and keep it running: {}",
-                    self.command("hearth run --wait-for-cluster")
-                ),
-                ..error
-            },
+            ErrorCode::NotRunning => UiError { stake: String::new(), ..error },
             _ => error,
         })
     }
@@ -59,9 +51,14 @@ impl NodeArguments {
         data_folder(self.data_dir.as_deref())
     }
 
+    /// The same directory, without the notice that the error of a connection would repeat.
+    pub(crate) fn socket_folder(&self) -> PathBuf {
+        node_folder(self.data_dir.as_deref())
+    }
+
     /// Returns a command of `hearth` with the option that selects the same node as the current command.
     pub(crate) fn command(&self, given: &str) -> String {
-        let folder = self.folder();
+        let folder = self.socket_folder();
         if folder == Path::new("hearth") {
             return given.to_owned();
         }
@@ -84,16 +81,7 @@ impl Labels {
     }
 }
 
-/// Runs a command that asks the node. Prints an error of the node with its stake and remedy.
+/// Runs a command that talks to the node.
 pub(crate) fn asking(work: impl Future<Output = anyhow::Result<ExitCode>>) -> anyhow::Result<ExitCode> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(work).or_else(|error| {
-        let UiError { message, stake, remedy, details, .. } = error.downcast()?;
-        output::stderr_line(format!("hearth: {message}\n  {stake}\n  What to do: {remedy}"));
-        if let Some(details) = details {
-            output::stderr_line(format!("  Details: {details}"));
-        }
-        Ok(ExitCode::FAILURE)
-    })
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(work)
 }
-

@@ -178,13 +178,13 @@ fn switch_in_the_environment_accepts_the_usual_values() {
 fn commands_without_a_folder_use_the_same_default() {
     let dir = TestDir::new();
     let (_, record, printed) = dir.hearth(&["create", "enr"]);
-    assert!(dir.path("hearth").is_dir() && !printed.contains("Using the data folder"), "{printed}");
+    assert!(dir.path("hearth").is_dir() && !printed.contains("Using the data directory"), "{printed}");
     assert_eq!(dir.hearth(&["enr"]).1, record);
     let dir = TestDir::new();
     let earlier = dir.record(".charon");
     let (_, record, printed) = dir.hearth(&["enr"]);
     assert_eq!(record.trim(), earlier);
-    assert!(printed.contains("Using the data folder .charon"), "{printed}");
+    assert!(printed.contains("Using the data directory .charon"), "{printed}");
 }
 
 #[test]

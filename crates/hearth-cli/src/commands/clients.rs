@@ -21,12 +21,13 @@ use hearth_clients::{Lifetime, client_log, keep, offer_without_node, supervise};
 use hearth_cluster::VerifyOptions;
 use hearth_home::folder::{LOCK, cluster_folders};
 
-use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
-use crate::given::path;
-use crate::output;
 use crate::commands::internal::signer::signer_program;
+use crate::data_folder::refuse_unrelated;
+use crate::given::path;
+use crate::node::{NodeArguments, asking, mention_running_nodes};
+use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 pub(crate) use text::progress;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -76,7 +77,7 @@ enum Command {
         /// Only this client.
         layer: Option<Layer>,
         /// Number of lines of each client.
-        #[arg(long, short = 'n', default_value_t = 40, value_name = "NUMBER")]
+        #[arg(long = "limit", alias = "lines", short = 'n', default_value_t = 40, value_name = "NUMBER")]
         lines: u16,
     },
     /// Look for new versions, and approve them. The node installs them in turn with the other operators.
@@ -249,6 +250,9 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
         Some(Command::Keep) => return Ok(keep().map(|()| ExitCode::SUCCESS)?),
         Some(Command::Run { while_needed }) => {
             let folder = node.folder();
+            if node.data_dir.is_none() {
+                refuse_unrelated(&folder)?;
+            }
             let lifetime = if *while_needed { Lifetime::WhileNeeded } else { Lifetime::Service };
             supervise(&folder, &signer_program(), lifetime)
                 .with_context(|| format!("cannot use {}", folder.display()))?;
@@ -312,7 +316,7 @@ fn logs(layer: Option<Layer>, lines: u16, node: &NodeArguments) -> anyhow::Resul
         if layers.len() > 1 {
             output::line(format!("== {} ==", text::job(layer)));
         }
-        lines.iter().for_each(output::line);
+        lines.iter().for_each(output::verbatim);
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -338,7 +342,10 @@ async fn suggest(options: ClientsOptions, node: &NodeArguments) -> anyhow::Resul
 async fn suggest_without_node(mut options: ClientsOptions, folder: &Path) -> anyhow::Result<ClientsOffer> {
     let clusters = cluster_folders(folder).unwrap_or_default();
     if let Some(cluster) = clusters.first() {
-        output::stderr_line("The node does not run, so this ignores your seat and the clients of the others.");
+        output::stderr_line(
+            "The node isn't running, so this ignores your seat and the other operators' clients.",
+        );
+        mention_running_nodes(folder);
         let facts = hearth_cluster::show(&cluster.join(LOCK), &VerifyOptions::default());
         options.network = options.network.or_else(|| facts.ok()?.network);
     }

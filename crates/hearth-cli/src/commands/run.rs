@@ -23,33 +23,33 @@ use hearth_types::{ClusterId, UnixMillis};
 use hearth_update::Next;
 use tokio_util::sync::CancellationToken;
 
-use crate::data_folder::{data_folder, new_folder, no_cluster};
+use crate::commands::internal::signer::signer_program;
+use crate::data_folder::{data_folder, new_folder, no_cluster, refuse_unrelated};
 use crate::given::{FreeText, path, socket};
-use crate::installation::{after_sudo, installation};
+use crate::installation::{export_state_dir, installation};
 use crate::keychain::{place_secret, unlock_when_open};
 use crate::logging;
 use crate::logging::LogArguments;
-use crate::output;
 use crate::relay_options::RelayArguments;
 use crate::run_again::{path_of_this_program, run_again, this_program};
 use crate::service::{Start, prepare_start};
 use crate::signals::{stop_requested, survive_hangups};
-use crate::commands::internal::signer::signer_program;
 use crate::verify_options::VerifyArguments;
+use crate::{output, sudo};
 
-/// Options of `hearth run`. They override `settings.toml` in the data folder.
+/// Options of `hearth run`. They override `settings.toml` in the data directory.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the node. Default: hearth, or that of the app if there is none here
+    /// The node's data directory. Default: ./hearth if it has a node, or else that of the service and the app
     ///
-    /// Each folder in clusters/ in it holds another cluster of this node. Set the addresses of such a cluster
+    /// Each directory under its clusters/ holds another cluster of this node. Set the addresses of such a cluster
     /// in its own settings.toml, not with --p2p-tcp-address, --peer or --validator-api-address.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Beacon nodes in order of preference, such as http://127.0.0.1:5052.
     #[arg(
         long = "beacon-node",
-        visible_alias = "beacon-node-endpoints",
+        alias = "beacon-node-endpoints",
         num_args = 1..,
         value_name = "URL"
     )]
@@ -86,7 +86,7 @@ pub(crate) struct Arguments {
     ///
     /// The beacon node must know the builders. All operators should use this option or none, because a node
     /// without it does not support such blocks of others.
-    #[arg(long, visible_alias = "builder-api")]
+    #[arg(long, alias = "builder-api")]
     builders: bool,
     /// Attest as soon as the slot's block has arrived, instead of a third into the slot.
     #[arg(long)]
@@ -100,7 +100,9 @@ pub(crate) struct Arguments {
     /// Response to a leader that proposes a source or target that your beacon nodes do not see. Default: refuse
     #[arg(long, value_name = "WHAT")]
     if_leader_differs: Option<IfLeaderDiffers>,
-    /// Start without a cluster or beacon node, and wait until they are set up. Creates the data folder.
+    /// Start without a cluster or beacon node, and wait until they're set up.
+    ///
+    /// This creates the data directory if needed. Without --data-dir, that's always ./hearth.
     #[arg(long)]
     wait_for_cluster: bool,
     /// Do not look for releases of Hearth, and never replace this program.
@@ -141,9 +143,10 @@ enum IfLeaderDiffers {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let given = arguments.data_dir.as_deref();
     // Before the log, whose file may be in the new folder.
-    let data_dir = if arguments.wait_for_cluster { created(new_folder(given))? } else { data_folder(given) };
+    let data_dir = choose_data_dir(arguments)?;
+    // A practice node's state directory follows from its data directory.
+    export_state_dir();
     logging::start_for_node(&arguments.log)?;
     if arguments.in_demo {
         let is_of_demo = data_dir.iter().any(|name| name.to_string_lossy().starts_with(DEMO_PREFIX));
@@ -162,6 +165,20 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     with_updates(updates, |control| run_node(arguments, &data_dir, start, control))
 }
 
+fn choose_data_dir(arguments: &Arguments) -> anyhow::Result<PathBuf> {
+    let given = arguments.data_dir.as_deref();
+    if arguments.wait_for_cluster {
+        return created(new_folder(given)?);
+    }
+
+    let directory = data_folder(given);
+    // Even a node that fails to start leaves files behind.
+    if given.is_none() {
+        refuse_unrelated(&directory)?;
+    }
+    Ok(directory)
+}
+
 /// Ends this process with its standard input, so that a killed demo leaves no node.
 fn end_with_input() {
     std::thread::spawn(|| {
@@ -174,7 +191,7 @@ fn end_with_input() {
 fn created(folder: PathBuf) -> anyhow::Result<PathBuf> {
     if folder.symlink_metadata().is_err() {
         Installation::make(Some(&folder)).with_context(|| {
-            format!("cannot create the data folder {}. Name another one with --data-dir", folder.display())
+            format!("cannot create the data directory {}. Choose another one with --data-dir", folder.display())
         })?;
     }
     Ok(folder)
@@ -229,11 +246,11 @@ fn run_node(
     let services = settings.beacon_nodes.iter().chain(&settings.execution_client);
     if services.filter(|address| has_secret(address)).any(is_in_process_list) {
         tracing::warn!(
-            remedy = "move the address to settings.toml",
+            remedy = "save the address with hearth config set instead",
             "command line shows a secret to other users"
         );
     }
-    if let Some(warning) = after_sudo(data_dir) {
+    if let Some(warning) = sudo::ownership_warning(data_dir) {
         tracing::warn!(%warning, "running as root in a user's folder");
     }
     let installation = installation().settle(SystemTime::now());
@@ -339,7 +356,34 @@ fn settings(arguments: &Arguments, data_dir: &Path) -> anyhow::Result<Settings> 
     if let Some(nickname) = &arguments.nickname {
         settings.nickname.clone_from(nickname);
     }
+    settings.set_by_options = set_by_options(arguments, data_dir);
     Ok(settings)
+}
+
+/// The settings that an option overrides, so that `hearth config` can tell even if the file has the same value.
+fn set_by_options(arguments: &Arguments, data_dir: &Path) -> Vec<&'static str> {
+    let mut relays = Vec::new();
+    arguments.relays.apply(&mut relays);
+    let verify = arguments.verify.for_foreign(data_dir);
+
+    let options = [
+        ("beacon-nodes", !arguments.beacon_nodes.is_empty()),
+        ("listen", !arguments.p2p_tcp_address.is_empty()),
+        ("relays", !relays.is_empty()),
+        ("execution-client", verify.execution_client.is_some()),
+        ("no-verify", verify.no_verify),
+        ("metrics", arguments.monitoring_address.is_some()),
+        ("validator-api", arguments.validator_api_address.is_some()),
+        ("obol-api", arguments.obol_api.is_some()),
+        ("graffiti", arguments.graffiti.is_some()),
+        ("builders", arguments.builders),
+        ("early-votes", arguments.early_votes),
+        ("nickname", arguments.nickname.is_some()),
+        ("time-servers", !arguments.time_servers.is_empty()),
+        ("if-leader-differs", arguments.if_leader_differs.is_some()),
+        ("private-key-file-lock", arguments.private_key_file_lock.is_some()),
+    ];
+    options.into_iter().filter(|(_, is_given)| *is_given).map(|(key, _)| key).collect()
 }
 
 fn mode(kept_running_by: Option<&str>) -> Mode {
@@ -360,7 +404,7 @@ fn event_printer() -> Arc<dyn Observer> {
             fields.insert("at_ms".into(), at.get().into());
             fields.insert("cluster".into(), cluster.to_string().into());
         }
-        output::line(line.to_string());
+        output::verbatim(line.to_string());
     })
 }
 

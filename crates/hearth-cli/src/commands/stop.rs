@@ -8,11 +8,11 @@ use hearth_api::client::Client;
 use hearth_api::commands::{StatusRequest, StopReply, StopRequest};
 use hearth_api::error::{ErrorCode, UiError};
 
-use crate::words::{duty, now_ms};
-use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
+use crate::node::{NodeArguments, asking, mention_running_nodes};
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::{duty, now_ms};
 
 /// Longest wait for the end of the node, in addition to the time that the node asked for.
 const MAX_WAIT: Duration = Duration::from_secs(15);
@@ -22,7 +22,7 @@ const MAX_WAIT: Duration = Duration::from_secs(15);
 pub(crate) struct Arguments {
     #[command(flatten)]
     node: NodeArguments,
-    /// Do not ask for confirmation.
+    /// Don't ask for confirmation.
     #[arg(long)]
     yes: bool,
     /// Let the app and the service start the node again, for example after an update.
@@ -60,6 +60,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 arguments.node.command("hearth run --wait-for-cluster")
             ));
         }
+        mention_running_nodes(&arguments.node.folder());
         Ok(ExitCode::SUCCESS)
     })
 }

@@ -14,11 +14,11 @@ use hearth_api::updates::{
     Fit, Installation, OperatorVersion, ReleaseView, UpdateChoice, UpdateRequest, UpdateState, UpdatesView,
 };
 
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::{moment, now_ms};
 
 /// Pause between two requests for the result of a check, and their number. A check takes at most a minute.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -77,7 +77,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         match arguments.node.connect().await {
             Ok(node) => with_node(arguments, node).await,
-            Err(error) if error.code == ErrorCode::NotRunning => stopped::update(arguments, false).await,
+            // Only a running node can skip or cancel an update.
+            Err(error) if error.code == ErrorCode::NotRunning && arguments.stops().is_none() => {
+                stopped::update(arguments, false).await
+            }
             Err(error) => Err(error.into()),
         }
     })

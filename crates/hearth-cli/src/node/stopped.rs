@@ -1,20 +1,67 @@
-//! Words about a node that does not answer, from its data folder and its service.
+//! Explains why no node responds, without ever steering the user toward a second one.
+
+use std::path::{Path, PathBuf};
 
 use hearth_api::error::UiError;
 use hearth_files::state::LIFETIME;
+use hearth_home::folder::{OPERATOR, cluster_folders, node_above};
 use hearth_monitor::lifetime::{Service, StopReason, stop_reason};
 use hearth_text::text;
 
+use crate::data_folder::{
+    KnownNode, absolute, has_node, other_nodes, replacement_for, retry_with, shown, status_command,
+};
 use crate::node::{NodeArguments, log_file};
+use crate::output;
 
 /// Completes the error of a connection that has found no node.
-pub(crate) async fn explain(error: UiError, node: &NodeArguments) -> UiError {
-    let folder = node.folder();
-    let service = Service::of_folder(&folder).await;
-    if !folder.join(LIFETIME).exists() && service != Service::On {
-        return error;
+pub(super) async fn explain(error: UiError, node: &NodeArguments) -> UiError {
+    let folder = node.socket_folder();
+    if let Some(whole) = enclosing_node(&folder) {
+        return UiError {
+            message: format!("{} is only a part of the node in {}.", shown(&folder), shown(&whole)),
+            stake: String::new(),
+            remedy: format!("Use the node's data directory:\n    {}", retry_with(&whole)),
+            details: None,
+            ..error
+        };
     }
 
+    let service = Service::of_folder(&folder).await;
+    let others = other_nodes(&folder);
+    // A command that was meant for one directory must not be suggested for another node. It could be an exit.
+    let command_for: fn(&Path) -> String = if node.data_dir.is_none() { retry_with } else { status_command };
+
+    let error = if folder.join(LIFETIME).exists() || service == Service::On {
+        stopped(error, node, service)
+    } else if has_node(&folder) {
+        never_started(error, node)
+    } else {
+        return missing(error, node, &others, command_for);
+    };
+    with_running_nodes(error, &others, command_for)
+}
+
+/// Tells the user about their other nodes that are still running. Call it after saying that a node is stopped.
+pub(crate) fn mention_running_nodes(stopped: &Path) {
+    for node in other_nodes(stopped).iter().filter(|node| node.is_running) {
+        output::stderr_line(format!(
+            "{} To see it:\n  {}",
+            still_running(node),
+            status_command(&node.directory)
+        ));
+    }
+}
+
+/// The node that has this directory for one of its clusters, or for its SSV operator.
+fn enclosing_node(folder: &Path) -> Option<PathBuf> {
+    let folder = absolute(folder);
+    let above = if folder.ends_with(OPERATOR) { folder.parent()?.to_owned() } else { node_above(&folder)? };
+    Some(above).filter(|above| has_node(above))
+}
+
+fn stopped(error: UiError, node: &NodeArguments, service: Service) -> UiError {
+    let folder = node.socket_folder();
     let start = node.command("hearth run --wait-for-cluster");
     let remedy = match stop_reason(&folder) {
         Some(StopReason::Export) => text!("error.stopped.exported"),
@@ -26,12 +73,122 @@ pub(crate) async fn explain(error: UiError, node: &NodeArguments) -> UiError {
         None if log_file::path(&folder).exists() => node.command("hearth logs"),
         None => text!("error.stopped.output"),
     };
-    let shown = std::path::absolute(&folder).unwrap_or(folder);
+
     UiError {
-        message: text!("error.stopped.message", folder = shown.display()),
+        message: text!("error.stopped.message", folder = shown(&folder)),
         stake: text!("error.stopped.stake"),
         remedy: format!("{remedy}\n  Its log: {log}"),
         details: None,
         ..error
+    }
+}
+
+/// For a directory that was just restored, imported or prepared.
+fn never_started(error: UiError, node: &NodeArguments) -> UiError {
+    let folder = node.socket_folder();
+    let mut remedy = format!("Start the node: {}", node.command("hearth run --wait-for-cluster"));
+    if cluster_folders(&folder).is_ok_and(|clusters| !clusters.is_empty()) {
+        remedy +=
+            "\n  First make sure that nothing else is running with its key shares, or you could be slashed.";
+    }
+
+    UiError {
+        message: format!("The node in {} hasn't been started yet.", shown(&folder)),
+        stake: text!("error.stopped.stake"),
+        remedy,
+        details: None,
+        ..error
+    }
+}
+
+/// For a directory without a node. Suggests a new node only to a user who has none.
+fn missing(
+    error: UiError,
+    node: &NodeArguments,
+    others: &[KnownNode],
+    command_for: fn(&Path) -> String,
+) -> UiError {
+    if !others.is_empty() {
+        return UiError { stake: String::new(), remedy: point_to(others, command_for), details: None, ..error };
+    }
+
+    let start = match replacement_for(&node.socket_folder()) {
+        Some(usual) => format!("hearth run --wait-for-cluster --data-dir {}", output::argument(&usual)),
+        None => node.command("hearth run --wait-for-cluster"),
+    };
+    let remedy =
+        format!("If you already have a node, add --data-dir with its directory.\n  Start the node: {start}");
+    UiError { remedy, details: None, ..error }
+}
+
+fn point_to(nodes: &[KnownNode], command_for: fn(&Path) -> String) -> String {
+    let subject = if nodes.len() == 1 { "Your node" } else { "A node" };
+    let describe = |node: &KnownNode| {
+        let state = if node.is_running { "is running in" } else { "is in" };
+        format!("{subject} {state} {}. Use:\n    {}", shown(&node.directory), command_for(&node.directory))
+    };
+    Vec::from_iter(nodes.iter().map(describe)).join("\n  ")
+}
+
+/// Puts the running nodes first, because the user has probably meant one of them.
+fn with_running_nodes(mut error: UiError, others: &[KnownNode], command_for: fn(&Path) -> String) -> UiError {
+    let running = Vec::from_iter(others.iter().filter(|node| node.is_running));
+    if running.is_empty() {
+        return error;
+    }
+
+    let mut steps = String::new();
+    for node in running {
+        error.message = format!("{} {}", error.message, still_running(node));
+        steps += &format!("If you meant the running node, use:\n    {}\n  ", command_for(&node.directory));
+    }
+
+    let mut letters = error.remedy.chars();
+    let first = letters.next().unwrap_or_default().to_ascii_lowercase();
+    let remedy = format!("{steps}Otherwise, {first}{}", letters.as_str());
+    // "Your node isn't signing" would be wrong for the node that they meant.
+    UiError { stake: String::new(), remedy, ..error }
+}
+
+fn still_running(node: &KnownNode) -> String {
+    format!("Another node is still running, in {}.", shown(&node.directory))
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::error::ErrorCode;
+
+    use super::*;
+
+    fn known(directory: &str, is_running: bool) -> KnownNode {
+        KnownNode { directory: directory.into(), is_running }
+    }
+
+    fn not_running() -> UiError {
+        UiError::new(ErrorCode::NotRunning, None)
+    }
+
+    #[test]
+    fn new_node_is_suggested_only_to_a_user_without_one() {
+        let node = NodeArguments { data_dir: Some("typo".into()), json: false };
+        let remedy = |others: &[KnownNode]| missing(not_running(), &node, others, status_command).remedy;
+        assert!(remedy(&[]).contains("hearth run --wait-for-cluster --data-dir typo"));
+
+        for is_running in [true, false] {
+            let remedy = remedy(&[known("/srv/node", is_running)]);
+            assert!(
+                remedy.contains("hearth status --data-dir /srv/node") && !remedy.contains(" run "),
+                "{remedy}"
+            );
+        }
+    }
+
+    #[test]
+    fn stopped_node_is_reported_with_the_running_ones() {
+        let others = [known("/srv/running", true), known("/srv/old", false)];
+        let error = with_running_nodes(not_running(), &others, status_command);
+        assert!(error.message.contains("still running") && error.stake.is_empty(), "{error:?}");
+        assert!(error.remedy.contains("hearth status --data-dir /srv/running"), "{error:?}");
+        assert!(!error.remedy.contains("/srv/old"), "{error:?}");
     }
 }

@@ -40,7 +40,7 @@ pub use verdict::{DemoVerdict, Missed, Times};
 pub use view::{OperatorView, SlotView, State, View};
 
 /// Fork version of the demo's chain, on no real network.
-const FORK_VERSION: [u8; 4] = [0x00, 0xde, 0x30, 0x01];
+pub const FORK_VERSION: [u8; 4] = [0x00, 0xde, 0x30, 0x01];
 /// Gas limit in the chain's schedule from Gloas on, as on Hoodi.
 const GAS_LIMIT: u64 = 200_000_000;
 /// Slots at the start in which the operators are still connecting. Misses in them are excused.

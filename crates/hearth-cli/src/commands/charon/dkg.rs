@@ -22,9 +22,9 @@ use super::ceremony_options::{CeremonyArguments, UNREACHABLE, find_way, time_lim
 use super::ceremony_progress;
 use super::ceremony_progress::{ProgressPrinter, Steps};
 use super::transfer::confirm;
-use crate::data_folder::data_folder;
+use crate::data_folder::{data_folder, remember};
 use crate::given::path;
-use crate::installation::{installation, warn_after_sudo};
+use crate::installation::installation;
 use crate::logging;
 use crate::logging::LogArguments;
 use crate::output;
@@ -34,10 +34,11 @@ use crate::plan_text::plan_text;
 #[derive(Args)]
 pub(crate) struct Arguments {
     /// Cluster definition that all operators agreed on: a file, or its https address.
-    /// Default: cluster-definition.json in the data folder
-    #[arg(long, visible_alias = "definition-file", value_name = "FILE|URL")]
+    /// Default: cluster-definition.json in the data directory
+    #[arg(long, alias = "definition-file", value_name = "FILE|URL")]
     definition: Option<String>,
-    /// Data folder with the node key of this operator, and without a cluster. Default: hearth, or that of the app if there is none here
+    /// The data directory with your node key and no cluster yet.
+    /// Default: ./hearth if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Time limit for each step after all operators have connected: seconds, or a time such as 2m.
@@ -62,7 +63,6 @@ fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     logging::start(&arguments.log)?;
     let folder = data_folder(arguments.data_dir.as_deref());
-    warn_after_sudo(&folder);
     let (definition, options) = read(arguments, &folder)?;
     // An interrupted operator has confirmed before, and the others do not wait long.
     let resumes = folder.join(CEREMONY_FILE).exists();
@@ -87,6 +87,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let has_key_shares = config.folder.join(CEREMONY_FILE).exists();
         explained(error, has_key_shares)
     })?;
+    remember(&config.folder);
     conclude(&config, &result);
     Ok(ExitCode::SUCCESS)
 }
@@ -201,9 +202,8 @@ fn next_steps(folder: &Path) -> String {
     let folder = output::argument(folder);
     format!(
         "The key shares, the lock and the deposit data are in {shown}.\n\
-         Before the first deposit, create a backup, test it, and check that every operator has the same cluster words:\n\n  \
+         Before the first deposit, create a backup, and check that every operator has the same cluster words:\n\n  \
          hearth backup create FILE --data-dir {folder}\n  \
-         hearth backup test FILE --data-dir {folder}\n  \
          hearth cluster show {folder}\n\n\
          Then start the node:\n\n  \
          hearth run --data-dir {folder} --beacon-node URL\n\n\
@@ -220,7 +220,7 @@ mod tests {
     fn commands_after_the_ceremony_work_with_the_new_cluster() {
         let steps = next_steps(Path::new("my node"));
         let commands: Vec<&str> = steps.lines().filter(|line| line.starts_with("  hearth ")).collect();
-        assert_eq!(commands.len(), 5, "{steps}");
+        assert_eq!(commands.len(), 4, "{steps}");
         assert!(commands.iter().all(|command| command.contains("\"my node\"")), "{steps}");
     }
 }

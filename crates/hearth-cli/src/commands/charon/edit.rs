@@ -102,7 +102,7 @@ pub(crate) enum Command {
 /// Options of all changes.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of this operator, with the cluster lock. Its node must be stopped. Default: hearth, or that of the app if there is none here
+    /// Data directory of this operator, with the cluster lock. Its node must be stopped. Default: ./hearth if it has a node, or else that of the service and the app
     ///
     /// A new operator needs a folder with a node key (hearth charon create enr) and a copy of the cluster lock.
     #[arg(long, value_name = "DIR", value_parser = path())]

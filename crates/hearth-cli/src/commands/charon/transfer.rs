@@ -1,40 +1,25 @@
 //! `hearth charon import` and `hearth charon export`.
 
-use std::io::{BufRead, IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::bail;
-use clap::{Args, Subcommand};
+use anyhow::ensure;
+use clap::Args;
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
 use hearth_home::folder::home_of;
 use hearth_home::{LeftBehind, NodePart, channels_file, clock};
 use hearth_node::RunError;
 use hearth_settings::obol_relays::relay_learns;
 
-use crate::data_folder::{cluster_folder, imported_folder};
+use crate::data_folder::{check_import_default, cluster_folder, imported_folder, remember};
+use crate::failure::Coded;
 use crate::given::path;
-use crate::installation::{installation, warn_after_sudo};
-use crate::output;
+use crate::installation::installation;
 use crate::progress::work;
+use crate::prompt::agreed;
 use crate::verify_options::VerifyArguments;
-
-/// Subcommands of `hearth import`.
-#[derive(Subcommand)]
-pub(crate) enum ImportCommand {
-    /// Create a data folder from Charon's .charon folder, which does not change.
-    ///
-    /// Every hash, signature, key share and deposit is checked. The passwords of the key shares are
-    /// encrypted for this computer.
-    Charon(Box<ImportArguments>),
-}
-
-/// Subcommands of `hearth export`.
-#[derive(Subcommand)]
-pub(crate) enum ExportCommand {
-    /// Create a .charon folder for Charon, with the passwords of the key shares in plain text.
-    Charon(Box<ExportArguments>),
-}
+use crate::{invocation, output};
 
 /// Options of `hearth charon import`.
 #[derive(Args)]
@@ -42,7 +27,8 @@ pub(crate) struct ImportArguments {
     /// Charon's .charon folder.
     #[arg(value_parser = path())]
     folder: PathBuf,
-    /// New data folder, absent or empty. Or that of an earlier import, if its key shares no longer open.
+    /// The new data directory, which must be missing or empty. Or that of an earlier import, if its key shares no
+    /// longer open.
     #[arg(long, default_value = "hearth", value_name = "DIR", value_parser = path())]
     data_dir: PathBuf,
     /// Signing history of the validator client that ran with Charon.
@@ -67,7 +53,8 @@ pub(crate) struct ExportArguments {
     /// New .charon folder, absent or empty.
     #[arg(value_parser = path())]
     folder: PathBuf,
-    /// Data folder of the node, which must not be running. Default: hearth, or that of the app if there is none here
+    /// The data directory of the node, which must be stopped.
+    /// Default: ./hearth if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Do not ask before writing passwords in plain text.
@@ -77,11 +64,13 @@ pub(crate) struct ExportArguments {
     verify: VerifyArguments,
 }
 
-pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
-    let ImportCommand::Charon(arguments) = command;
+pub(crate) fn import(arguments: ImportArguments) -> anyhow::Result<ExitCode> {
     let ImportArguments { folder, data_dir, slashing_protection, beacon_node, earlier_lock, verify } =
-        *arguments;
-    warn_after_sudo(&data_dir);
+        arguments;
+    if invocation::data_dir().is_none() {
+        check_import_default()?;
+    }
+
     let verify = verify.for_foreign(&folder);
     let installation = installation();
     let history = ClientHistory { paths: &slashing_protection, earlier_locks: &earlier_lock };
@@ -89,6 +78,8 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
         import_charon(&folder, &data_dir, Some(history), &verify, &installation, progress)
             .map_err(anyhow::Error::from)
     })??;
+    remember(&data_dir);
+
     let Imported {
         name,
         operator,
@@ -147,9 +138,8 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
-    let ExportCommand::Charon(arguments) = command;
-    let ExportArguments { folder, data_dir, yes, verify } = *arguments;
+pub(crate) fn export(arguments: ExportArguments) -> anyhow::Result<ExitCode> {
+    let ExportArguments { folder, data_dir, yes, verify } = arguments;
     let data_dir = cluster_folder(imported_folder(data_dir.as_deref()))?;
     let verify = verify.for_own(&data_dir)?;
     let installation = installation();
@@ -194,12 +184,12 @@ pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
 /// Asks for confirmation.
 pub(crate) fn confirm(consequence: &str) -> anyhow::Result<()> {
     if !std::io::stdin().is_terminal() {
-        bail!("{consequence}\nThere is no terminal for the confirmation. To confirm, add --yes");
+        let message =
+            format!("{consequence}\nThere is no terminal for the confirmation. To confirm, add --yes");
+        return Err(Coded::new("not_confirmed", message).into());
     }
-    output::stderr_line(consequence);
-    let mut prompt = std::io::stderr();
-    let _unseen = write!(prompt, "\nType yes to continue: ").and_then(|()| prompt.flush());
-    let mut answer = String::new();
-    std::io::stdin().lock().read_line(&mut answer)?;
-    if answer.trim().eq_ignore_ascii_case("yes") { Ok(()) } else { bail!("stopped; nothing was written") }
+
+    output::stderr_line(format!("{consequence}\n"));
+    ensure!(agreed("Type yes to continue:", "yes"), "stopped; nothing was written");
+    Ok(())
 }

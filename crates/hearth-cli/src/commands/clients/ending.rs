@@ -12,9 +12,10 @@ use hearth_clients::{LONGEST_STOP, clients_folder, remove_without_node, stop_wit
 use hearth_home::folder::{DataFolder, FolderError};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::words::span;
 use super::{Consent, NONE, NodeArguments, POLL_INTERVAL, view};
+use crate::data_folder::has_node;
 use crate::output;
+use crate::words::span;
 
 /// Time after which an unchanged line of progress is repeated.
 const REMINDER: Duration = Duration::from_secs(30);
@@ -26,7 +27,12 @@ pub(super) async fn node_if_any(node: &NodeArguments) -> anyhow::Result<Option<C
     let began = Instant::now();
     loop {
         match node.connect().await {
-            Err(error) if error.code == ErrorCode::NotRunning => {}
+            Err(error) if error.code == ErrorCode::NotRunning => {
+                // Locking a default directory without a node would make it look like one.
+                if node.data_dir.is_none() && !has_node(&node.socket_folder()) {
+                    return Err(error.into());
+                }
+            }
             connected => return Ok(Some(connected?)),
         }
         match DataFolder::open(&node.folder()) {

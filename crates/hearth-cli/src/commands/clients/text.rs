@@ -94,7 +94,7 @@ pub(super) fn against(offer: &ClientsOffer) -> Vec<String> {
 }
 
 /// The state in one line.
-pub(in crate::node) fn progress(view: &ClientsView) -> String {
+pub(crate) fn progress(view: &ClientsView) -> String {
     let steps = [ClientsStage::Download, ClientsStage::Checkpoint, ClientsStage::CatchingUp];
     let step = steps.iter().position(|stage| *stage == view.stage).map(|at| format!("Step {} of 4: ", at + 1));
     let percent = view.percent.map(|percent| format!(" About {percent} % done."));

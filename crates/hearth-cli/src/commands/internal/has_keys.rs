@@ -11,7 +11,7 @@ use crate::output;
 /// Options of `hearth has-keys`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the node.
+    /// The node's data directory.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: PathBuf,
 }

@@ -20,7 +20,7 @@ const OF_CEREMONIES: u16 = 3030;
 /// Options of `hearth peer-ports`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the node.
+    /// The node's data directory.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: PathBuf,
 }
@@ -30,7 +30,7 @@ pub(crate) fn run(Arguments { data_dir }: &Arguments) -> anyhow::Result<ExitCode
     let clusters = folders_in(&data_dir.join(CLUSTERS));
     let of_clusters = Vec::from_iter(clusters.iter().filter_map(|folder| Settings::load(folder).ok()));
     for ports in ports(&Settings::load(data_dir)?, &of_clusters) {
-        output::line(Vec::from_iter(ports.iter().map(u16::to_string)).join(","));
+        output::verbatim(Vec::from_iter(ports.iter().map(u16::to_string)).join(","));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -13,7 +13,7 @@ use crate::output;
 /// Options of `hearth stop-reason`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the stopped node. Default: hearth, or that of the app if there is none here
+    /// The node's data directory. Default: ./hearth if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
 }

@@ -16,11 +16,11 @@ use hearth_update::{
 };
 
 use super::{Arguments, decided, shown_as_json, text};
-use crate::installation::after_sudo;
+use crate::data_folder::has_node;
 use crate::prompt::agreed;
-use crate::words::now_ms;
-use crate::output;
 use crate::run_again::path_of_this_program;
+use crate::words::now_ms;
+use crate::{output, sudo};
 
 /// Whether this user may replace the programs.
 pub(super) fn can_replace() -> bool {
@@ -30,9 +30,6 @@ pub(super) fn can_replace() -> bool {
 /// Looks for a release, and installs it if the owner agrees. `node_runs`: the node runs for another user.
 pub(super) async fn update(arguments: &Arguments, node_runs: bool) -> anyhow::Result<ExitCode> {
     let program = path_of_this_program()?;
-    if arguments.stops().is_some() {
-        bail!("the node is not running. Start it, and run this command again");
-    }
     let Some(publisher) = Publisher::of_this_build() else {
         return Ok(check_repository(arguments, &program).await);
     };
@@ -41,8 +38,13 @@ pub(super) async fn update(arguments: &Arguments, node_runs: bool) -> anyhow::Re
             "the programs belong to a package manager or to another user. Start the node, and run this command again"
         );
     }
+    if !arguments.only_looks() {
+        sudo::check_update(&program)?;
+    }
+
     let folder = arguments.node.folder();
-    let own = !node_runs && may_write(&folder);
+    let is_chosen = arguments.node.data_dir.is_some() || has_node(&folder);
+    let own = !node_runs && is_chosen && may_write(&folder);
     let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
     let record = if own { folder.as_path() } else { temporary.path() };
     if !own {
@@ -84,7 +86,7 @@ fn current_moment(arguments: &Arguments) -> Moment {
 /// Whether this command may change the record of a stopped node. That of a newer version stays as it is, and the user of
 /// the node could not read a file of root.
 fn may_write(folder: &Path) -> bool {
-    folder.is_dir() && after_sudo(folder).is_none() && data_format::check(folder).is_ok()
+    folder.is_dir() && !sudo::is_users_directory(folder) && data_format::check(folder).is_ok()
 }
 
 /// Begins a record in another folder. A manifest that is older than the latest one of the node stays refused.
@@ -131,8 +133,8 @@ mod tests {
     use std::io::{Read, Write};
     use std::net::TcpListener;
 
-    use crate::commands::update::has_failed;
     use super::*;
+    use crate::commands::update::has_failed;
     use crate::node::NodeArguments;
 
     #[test]

@@ -9,17 +9,16 @@ use hearth_cluster::{Planned, create_definition};
 use super::cluster_options::{AlgorithmArgument, ClusterOptionArguments};
 use crate::data_folder::new_folder;
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::output;
 
 /// Options of `hearth charon create dkg`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Folder for cluster-definition.json. Default: hearth
+    /// Directory for cluster-definition.json. Default: ./hearth
     #[arg(long, value_name = "DIR", value_parser = path())]
     output_dir: Option<PathBuf>,
     /// Node records (ENR) of all operators, in the order of their numbers. Each operator gets one from: hearth
-    /// create enr
+    /// charon create enr
     #[arg(long, num_args = 1.., value_name = "ENR", required = true)]
     operator_enrs: Vec<String>,
     /// Number of validators.
@@ -35,8 +34,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let Arguments { output_dir, operator_enrs, num_validators, algorithm, options } = arguments;
     let options = options.cluster_options(algorithm.dkg_algorithm)?;
     let validators = usize::try_from(num_validators)?;
-    let output_dir = new_folder(output_dir.as_deref());
-    warn_after_sudo(&output_dir);
+    let output_dir = new_folder(output_dir.as_deref())?;
     let Planned { path, operators, threshold, definition_hash, words, warnings } =
         create_definition(&output_dir, &options, validators, &operator_enrs)?;
     output::line(format!(

@@ -1,0 +1,192 @@
+//! Keeps root from leaving files that a user's node can't use.
+//!
+//! On a user's node, root can run the commands that write nothing, and all others are refused before they start.
+//! Root's own nodes, such as one in a container, aren't affected.
+
+mod access;
+mod accounts;
+mod ownership;
+
+use std::path::{Path, PathBuf};
+
+use clap::ArgMatches;
+
+use self::access::Access;
+use self::accounts::{Account, ROOT, elevated_user, is_root};
+use self::ownership::{caller_who_owns, node_owner, state_owner};
+use crate::data_folder::{self, absolute, has_node, nodes_of_home, same_command, shown};
+use crate::failure::Coded;
+use crate::installation::state_folder;
+use crate::{commands, invocation, output};
+
+/// Refuses a command that root shouldn't run. Call it before the command touches any file.
+pub(crate) fn check(matches: &ArgMatches) -> anyhow::Result<()> {
+    let (name, options) = innermost(matches);
+    let access = Access::of_command(&name, options);
+    if !is_root() || access == Access::None {
+        return Ok(());
+    }
+
+    // This command's output directory becomes the data directory.
+    let has_output_dir = name.ends_with("create dkg");
+    let given = if has_output_dir {
+        options.get_one::<PathBuf>("output_dir").map(PathBuf::as_path)
+    } else {
+        invocation::data_dir()
+    };
+    let directory = given.map_or_else(|| default_folder(&name, access), Path::to_owned);
+    let is_chosen = given.is_some() || has_node(&directory);
+
+    // Without a data directory, the command would report a user's node as missing, or create a second one.
+    let unmentioned = if is_chosen { None } else { first_users_node() };
+    let users_node = unmentioned.or_else(|| Some((node_owner(&directory)?, absolute(&directory))));
+    let is_roots_node = is_chosen && users_node.is_none();
+
+    if let Some((user, node)) = users_node {
+        let takes_data_dir = takes_data_dir(&name);
+        // Naming the directory would put a new key into an existing node, or skip the checks of a new default.
+        let is_for_new_node = (access == Access::Create && name != "run") || !has_node(&node);
+        let target = if takes_data_dir && !is_for_new_node { Some(node.as_path()) } else { None };
+
+        let reason = format!("{} belongs to {}", shown(&node), user.name);
+        let next_step = run_as(&user, target);
+        if access == Access::Read && is_chosen {
+            output::stderr_line(format!("This command doesn't need root, because {reason}. {next_step}\n"));
+            return Ok(());
+        }
+        if takes_data_dir || has_output_dir || name == "prepare-service" {
+            return Err(refusal(&reason, &next_step));
+        }
+    }
+
+    if access == Access::Read { Ok(()) } else { check_state_folder(&directory, is_roots_node) }
+}
+
+/// Refuses to replace a binary that its user can update without root.
+pub(crate) fn check_update(program: &Path) -> anyhow::Result<()> {
+    if !is_root() {
+        return Ok(());
+    }
+    let Some(user) = program.parent().and_then(caller_who_owns) else { return Ok(()) };
+
+    let reason = format!("{} belongs to {}", shown(program), user.name);
+    Err(refusal(&reason, &run_as(&user, None)))
+}
+
+/// Whether this process is root, and must write nothing to this data directory.
+pub(crate) fn is_users_directory(directory: &Path) -> bool {
+    is_root() && node_owner(directory).is_some()
+}
+
+/// A warning for output that root is about to create among the files of the user who typed sudo.
+pub(crate) fn ownership_warning(path: &Path) -> Option<String> {
+    if !is_root() {
+        return None;
+    }
+
+    let user = output::plain(&caller_who_owns(path)?.name);
+    let path = output::argument(&absolute(path));
+    Some(format!(
+        "Hearth is running as root, so {user} won't be able to use what it writes to {path}. To fix that afterward, \
+         run: sudo chown -R {user} {path}"
+    ))
+}
+
+/// The user who became root, if this process looks for their nodes.
+pub(crate) fn caller() -> Option<Account> {
+    elevated_user().filter(|user| users().contains(user))
+}
+
+/// The users whose node root could mean: the one who became root, or else everyone. Empty for any other process.
+pub(crate) fn users() -> Vec<Account> {
+    if !is_root() {
+        return Vec::new();
+    }
+
+    let accounts = accounts::all();
+    let caller = elevated_user();
+    // A home directory that belongs to no account is a deliberately separate installation, such as that of a test.
+    let home = std::env::home_dir();
+    if !accounts.iter().chain(&caller).any(|account| Some(&account.home) == home.as_ref()) {
+        return Vec::new();
+    }
+
+    match caller {
+        Some(caller) => vec![caller],
+        // Root's systemd service means its own node.
+        None if std::env::var_os("INVOCATION_ID").is_some() => Vec::new(),
+        None => accounts.into_iter().filter(|account| account.uid != ROOT && account.owns_home()).collect(),
+    }
+}
+
+/// The whole name of the command, such as `backup create`, and the options of its last word.
+fn innermost(mut matches: &ArgMatches) -> (String, &ArgMatches) {
+    let mut words = Vec::new();
+    while let Some((word, inner)) = matches.subcommand() {
+        words.push(word);
+        matches = inner;
+    }
+    (words.join(" "), matches)
+}
+
+fn default_folder(name: &str, access: Access) -> PathBuf {
+    match access {
+        // An import reads `.charon`, so that's never its default.
+        Access::Create if name.contains("import") => data_folder::DEFAULT.into(),
+        Access::Create => data_folder::default_for_new_node(),
+        _ => data_folder::default_for_existing_node(),
+    }
+}
+
+/// Whether a command has `--data-dir`. The others work on files, and not on a node.
+fn takes_data_dir(name: &str) -> bool {
+    let mut tree = commands::tree();
+    tree.build();
+
+    let command = name.split(' ').try_fold(&tree, |command, word| command.find_subcommand(word));
+    let mut options = command.into_iter().flat_map(clap::Command::get_arguments);
+    options.any(|option| option.get_long() == Some("data-dir") && !option.is_hide_set())
+}
+
+fn first_users_node() -> Option<(Account, PathBuf)> {
+    let mut nodes = users().into_iter().flat_map(|user| nodes_of_home(&user.home));
+    nodes.find_map(|node| Some((node_owner(&node.directory)?, node.directory)))
+}
+
+fn check_state_folder(data_directory: &Path, is_roots_node: bool) -> anyhow::Result<()> {
+    let state = state_folder();
+    let Some(user) = state_owner(&state, data_directory) else { return Ok(()) };
+
+    let reason = format!("the state directory {} belongs to {}", shown(&state), user.name);
+    let next_step = if is_roots_node { run_with_roots_home() } else { run_as(&user, None) };
+    Err(refusal(&reason, &next_step))
+}
+
+fn refusal(reason: &str, next_step: &str) -> anyhow::Error {
+    let message = format!("Hearth is running as root, but {reason}. Nothing was changed.\n{next_step}");
+    Coded::new("wrong_user", message).into()
+}
+
+fn run_as(user: &Account, directory: Option<&Path>) -> String {
+    let name = output::plain(&user.name);
+    let is_caller = elevated_user().as_ref() == Some(user);
+    match (same_command(directory), directory) {
+        (Some(command), _) if is_caller => {
+            format!("Run it as {name}, without sudo or a root shell:\n  {command}")
+        }
+        (Some(command), _) => format!("Run it as {name}:\n  sudo -u {name} -H {command}"),
+        (None, Some(directory)) => {
+            format!("Run the same command as {name}, with --data-dir {}", output::argument(directory))
+        }
+        (None, None) => format!("Run the same command as {name}."),
+    }
+}
+
+fn run_with_roots_home() -> String {
+    match same_command(None) {
+        Some(command) => {
+            format!("For a node that root runs, use root's own home directory:\n  sudo -H {command}")
+        }
+        None => "For a node that root runs, run the same command with sudo -H, and without -E.".to_owned(),
+    }
+}

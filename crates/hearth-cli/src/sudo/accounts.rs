@@ -1,0 +1,86 @@
+//! The accounts on this computer, and the person behind a root process.
+
+use std::path::{Path, PathBuf};
+
+pub(super) const ROOT: u32 = 0;
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Account {
+    pub(super) uid: u32,
+    pub(super) name: String,
+    pub(crate) home: PathBuf,
+}
+
+impl Account {
+    pub(super) fn with_uid(uid: u32) -> Option<Self> {
+        from_variables().into_iter().chain(all()).find(|account| account.uid == uid)
+    }
+
+    /// False for most system accounts, and for the user of a container image.
+    pub(super) fn owns_home(&self) -> bool {
+        owner_of(&self.home) == Some(self.uid)
+    }
+}
+
+/// The user who became root with sudo, doas or su.
+pub(super) fn elevated_user() -> Option<Account> {
+    from_variables().or_else(from_login)
+}
+
+/// The accounts in `/etc/passwd`.
+pub(super) fn all() -> Vec<Account> {
+    let text = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
+    text.lines().filter_map(parse).collect()
+}
+
+fn parse(line: &str) -> Option<Account> {
+    let fields = Vec::from_iter(line.split(':'));
+    let [name, _, uid, _, _, home, ..] = fields[..] else { return None };
+    Some(Account { uid: uid.parse().ok()?, name: name.into(), home: home.into() })
+}
+
+fn from_variables() -> Option<Account> {
+    let variable = |name: &str| std::env::var(name).ok();
+    let name = variable("SUDO_USER").or_else(|| variable("DOAS_USER"))?;
+    if let Some(account) = all().into_iter().find(|account| account.name == name) {
+        return Some(account).filter(|account| account.uid != ROOT);
+    }
+
+    // macOS and directory services keep their accounts elsewhere.
+    let homes = Path::new(if cfg!(target_os = "macos") { "/Users" } else { "/home" });
+    let home = variable("SUDO_HOME").map_or_else(|| homes.join(&name), PathBuf::from);
+    let uid = variable("SUDO_UID").and_then(|uid| uid.parse().ok()).or_else(|| owner_of(&home))?;
+    Some(Account { uid, name, home }).filter(|account| account.uid != ROOT)
+}
+
+/// `su` sets no variable, but Linux remembers who has logged in. Services and Docker's containers have no login.
+fn from_login() -> Option<Account> {
+    // Podman's containers inherit the login of the host, where the same number is another user.
+    if Path::new("/run/.containerenv").exists() {
+        return None;
+    }
+
+    let uid = std::fs::read_to_string("/proc/self/loginuid").ok()?.trim().parse().ok()?;
+    Account::with_uid(uid).filter(|account| account.uid != ROOT && account.owns_home())
+}
+
+#[cfg(unix)]
+pub(super) fn is_root() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
+#[cfg(unix)]
+pub(super) fn owner_of(path: &Path) -> Option<u32> {
+    path.metadata().ok().as_ref().map(std::os::unix::fs::MetadataExt::uid)
+}
+
+/// On Windows, an elevated process keeps its user.
+#[cfg(not(unix))]
+pub(super) const fn is_root() -> bool {
+    false
+}
+
+#[cfg(not(unix))]
+pub(super) const fn owner_of(_: &Path) -> Option<u32> {
+    None
+}
