@@ -172,6 +172,13 @@ fn consequences(store: &Store, entry: &ConfigEntry, reply: &ChangeConfigReply) -
         );
     }
 
+    let is_decided_elsewhere = entry.file.as_ref().is_some_and(|file| !reply.changed_files.contains(file));
+    if has_changed && is_decided_elsewhere {
+        notes.push(format!(
+            "The node's own {key} applies to this cluster. To change that, leave out --cluster."
+        ));
+    }
+
     let others =
         reply.config.settings.iter().filter(|other| other.key == key && other.cluster != entry.cluster);
     for cluster in others.filter_map(|other| other.cluster.as_deref()) {
