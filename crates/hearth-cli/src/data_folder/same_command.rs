@@ -5,8 +5,8 @@ use std::path::Path;
 
 use crate::output;
 
-/// Commands whose arguments can be secret: an invitation, or the address and token of a notification channel.
-const WITH_SECRETS: [&str; 2] = ["join", "channels"];
+/// Words that can be followed by a secret: an invitation, a notification channel's address, or a token.
+const WITH_SECRETS: [&str; 4] = ["join", "channels", "validator-api-token", "validator_api_token"];
 
 /// This command line, with another data directory if one is given. `None`: it could contain a secret.
 pub(crate) fn same_command(directory: Option<&Path>) -> Option<String> {
@@ -71,6 +71,7 @@ mod tests {
             ("--beacon-node=https://maya:hunter2@beacon.example", true),
             ("https://beacon.example?key=hunter2", true),
             ("join", true),
+            ("validator-api-token", true),
         ] {
             assert_eq!(may_be_secret(word), expected, "{word}");
         }
