@@ -102,29 +102,29 @@ fn demo_starts() {
 }
 
 #[test]
-fn rehearsal_prints_what_to_type() {
+fn practice_run_prints_what_to_type() {
     let printed = User::new().succeeds(&first_command("terminal#practice"));
-    assert!(printed.contains("No real ETH") && printed.contains("hearth invite"), "{printed}");
+    assert!(printed.contains("No real ETH") && printed.contains("hearth cluster create"), "{printed}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_starts_a_node_without_a_cluster() {
-    let [create_key, run] = first_steps("servers");
+    let [run, set_beacon_node] = first_steps("servers");
     let beacon = beacon_node(&[]).await;
     let user = User::new().with(BEACON_NODE, beacon.url());
-    let created = user.succeeds(&create_key);
-    let record = created.split_whitespace().find(|word| word.starts_with("enr:-")).unwrap();
+    let mut node = user.start(&run);
+    let mut window = open_window(&user.data_folder(), &mut node).await;
+    wait_for_view(&mut window, "a running node", |view| view.node.state == NodeState::Running).await;
 
-    let page = page("servers");
-    let setting = page.lines().map(str::trim).find(|line| line.starts_with("beacon-nodes")).unwrap();
-    fs::write(user.data_folder().join("settings.toml"), user.filled_in(setting)).unwrap();
-    let (_node, _window) = user.start_node(&run, &user.data_folder()).await;
-    assert!(user.succeeds("hearth enr").contains(record), "later commands find the folder");
+    // It has no --data-dir, so it has to find the node.
+    user.succeeds(&set_beacon_node);
+    let is_ready = |view: &NodeView| view.beacons.iter().any(|beacon| beacon.state == BeaconState::Ready);
+    wait_for_view(&mut window, "the saved beacon node", is_ready).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn eth_docker_and_dappnode_finds_a_beacon_node_and_saves_both_clients() {
-    let [search, save] = first_steps("eth-docker-and-dappnode");
+    let [search, save_beacon_node, save_execution_client] = first_steps("eth-docker-and-dappnode");
     let beacon = beacon_node(&[]).await;
     let user = User::new().with(BEACON_NODE, beacon.url()).with(EXECUTION_CLIENT, beacon.execution_url());
     fs::create_dir_all(user.data_folder()).unwrap();
@@ -136,7 +136,8 @@ async fn eth_docker_and_dappnode_finds_a_beacon_node_and_saves_both_clients() {
     let found = user.succeeds(&format!("{search} {BEACON_NODE}"));
     assert!(found.contains(&beacon.url()), "{found}");
 
-    user.succeeds(&save.replacen("URL", BEACON_NODE, 1).replacen("URL", EXECUTION_CLIENT, 1));
+    user.succeeds(&save_execution_client.replace("URL", EXECUTION_CLIENT));
+    user.succeeds(&save_beacon_node.replace("URL", BEACON_NODE));
     let settings = fs::read_to_string(user.data_folder().join("settings.toml")).unwrap();
     assert!(settings.contains("execution-client"), "{settings}");
 
@@ -193,7 +194,7 @@ async fn professionals_explains_the_seats_and_stores_a_plan() {
     let beacon = beacon_node(&[]).await;
     let user = User::new().with(BEACON_NODE, beacon.url()).with(EXECUTION_CLIENT, beacon.execution_url());
     let user = user.with("0x…", address).with("hoodi", "devnet");
-    assert!(user.succeeds(&explain).contains("3 of 4 operators sign"));
+    assert!(user.succeeds(&explain).contains("threshold of 3 of 4"));
 
     let settings = format!(
         "map-ports = false\n[ssv.network]\n\
@@ -205,7 +206,7 @@ async fn professionals_explains_the_seats_and_stores_a_plan() {
     user.succeeds(&format!("{plan} --address 127.0.0.1:3610"));
     assert!(user.succeeds(&checklist).contains(address));
 
-    user.succeeds(&format!("hearth committee cancel --yes --data-dir ~/{DATA_FOLDER}"));
+    user.succeeds(&format!("hearth cluster cancel --yes --data-dir ~/{DATA_FOLDER}"));
     assert!(user.succeeds(&checklist).contains("no plan"));
 }
 
@@ -235,7 +236,7 @@ fn ssv_loads_the_directory_and_searches_it() {
 fn ssv_lists_operators_without_a_directory() {
     // The execution client of the simulated chain has no calls of the contract.
     let client = ssv_world::serve(&Arc::new(Mutex::new(ssv_world::Contract::new())));
-    let line = format!("hearth ssv operators --execution-client-rpc-endpoint {EXECUTION_CLIENT}");
+    let line = format!("hearth ssv operators --execution-client {EXECUTION_CLIENT}");
     let listed = User::new().with(EXECUTION_CLIENT, client).succeeds(&line);
     assert!(ssv_world::IDS.iter().all(|id| listed.contains(&id.to_string())), "{listed}");
 }
@@ -291,13 +292,15 @@ fn pages_for_a_cluster_name_the_next_step_in_an_empty_home() {
         let output = User::new().run(&line);
         let text = output_text(&output);
         assert_eq!(output.status.code(), Some(1), "{line}: {text}");
-        let names_command = text.contains("Start the node: hearth run") || text.contains("`hearth invite`");
+        let names_command =
+            text.contains("Start the node: hearth run") || text.contains("`hearth cluster create`");
         assert!(names_command && text.contains("add --data-dir"), "{line}: {text}");
     }
 
     let text = output_text(&User::new().run("hearth run"));
     assert!(
-        text.contains("`hearth invite` or `hearth join`") && text.contains("hearth run --wait-for-cluster"),
+        text.contains("`hearth cluster create` or `hearth cluster join`")
+            && text.contains("hearth run --wait-for-cluster"),
         "{text}"
     );
 }

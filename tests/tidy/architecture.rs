@@ -256,7 +256,7 @@ fn only_hearth_status_sends_views() {
 fn steps_of_a_runbook_run_nothing_by_themselves() {
     let crates = hearth_tests::workspace().join("crates");
     let mut files = sources(&crates.join("services/status/src"));
-    files.push(crates.join("hearth-cli/src/node_commands/fix.rs"));
+    files.push(crates.join("hearth-cli/src/commands/alerts/fix.rs"));
     for file in files {
         let source = std::fs::read_to_string(&file).expect("a source file");
         assert!(!source.contains("Command::new"), "{} starts a program", file.display());

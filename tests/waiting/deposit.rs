@@ -161,7 +161,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     }
     wait_for_view(&mut maya, "every operator is ready, still", all_ready).await;
     let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
-    assert!(refused.contains("hearth deposit confirm 3 --backup"), "{refused}");
+    assert!(refused.contains("hearth validator deposit confirm 3 --backup"), "{refused}");
     for operator in ["2", "3"] {
         assert!(run(&["deposit", "confirm", operator, "--backup", "--data-dir", &home]).status.success());
     }

@@ -28,7 +28,10 @@ async fn after_a_slashing_all_stop_until_three_operators_resume() {
         }
     }
     let steps = cluster.ask(1, &["alerts", "fix", "slashed"]);
-    assert!(steps.contains("] Stop every other program") && steps.contains("hearth resume"), "{steps}");
+    assert!(
+        steps.contains("] Stop every other program") && steps.contains("hearth validator resume"),
+        "{steps}"
+    );
     let resume = |cluster: &TestCluster, number: u8| {
         let resumed = cluster.ask(number, &["resume", "--yes"]);
         assert!(resumed.contains("This node signs again"), "{resumed}");

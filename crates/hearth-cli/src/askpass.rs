@@ -12,6 +12,6 @@ pub(crate) fn run(folder: &Path) -> ExitCode {
     let Ok(Ok(answer)) = block_on(hearth_remote::askpass::ask(folder, &prompt.to_string_lossy())) else {
         return ExitCode::FAILURE;
     };
-    output::line(answer.reveal());
+    output::verbatim(answer.reveal());
     ExitCode::SUCCESS
 }

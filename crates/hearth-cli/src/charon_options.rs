@@ -14,6 +14,7 @@ use anyhow::bail;
 use clap::{Arg, ArgAction, Command};
 
 use crate::data_folder::folder_of;
+use crate::renamed::RENAMED;
 use absent::{ABSENT, Answer, FLAGS, instead};
 
 /// Commands that both programs have.
@@ -33,31 +34,36 @@ pub(crate) fn translate(
     given: impl IntoIterator<Item = OsString>,
     variable: impl Fn(&str) -> Option<OsString>,
 ) -> anyhow::Result<Translated> {
-    let mut given: Vec<OsString> = given.into_iter().collect();
-    // Each command has this option, so it may come first.
-    let words = match given.get(1).and_then(|word| word.to_str()) {
-        Some("--data-dir") if given.len() > 3 => 2,
-        Some(word) if word.starts_with("--data-dir=") => 1,
-        _ => 0,
-    };
-    let folder: Vec<OsString> = given.iter().skip(1).take(words).cloned().collect();
-    given = given.iter().take(1).chain(given.iter().skip(1 + words)).cloned().collect();
+    let given: Vec<OsString> = given.into_iter().collect();
     // Charon has changes of a cluster among its early features.
-    if matches!(given.as_slice(), [_, alpha, edit, ..] if alpha == "alpha" && edit == "edit") {
-        given.remove(1);
-    }
+    let is_alpha_edit =
+        given.windows(2).any(|pair| matches!(pair, [alpha, edit] if alpha == "alpha" && edit == "edit"));
     let mut given = given.into_iter().peekable();
     let mut arguments: Vec<OsString> = given.next().into_iter().collect();
     let mut command = program;
-    let mut first = "";
-    while let Some(inner) = given.peek().and_then(|word| command.find_subcommand(word)) {
-        if first.is_empty() {
-            first = inner.get_name();
+    let mut path = Vec::new();
+    let mut directories = Vec::new();
+    loop {
+        // Nearly every command has these options, so they may come before its name.
+        if let Some(option) = given.next_if(|word| is_directory_option(word)) {
+            let has_value = option.to_string_lossy().contains('=');
+            directories.push(option);
+            if !has_value {
+                directories.extend(given.next());
+            }
+            continue;
         }
+        if path.is_empty() && given.peek().is_some_and(|word| word == "alpha") && is_alpha_edit {
+            given.next();
+        }
+        let Some(inner) = given.peek().and_then(|word| command.find_subcommand(word)) else { break };
+        path.push(inner.get_name());
         command = inner;
         arguments.extend(given.next());
     }
-    let mut given = folder.into_iter().chain(given).peekable();
+
+    let first = charon_name(&path);
+    let mut given = directories.into_iter().chain(given).peekable();
     if let Some(word) = given.peek().and_then(|word| word.to_str())
         && let Some(instead) = instead(first, word)
     {
@@ -79,6 +85,23 @@ pub(crate) fn translate(
     // Variables first, because everything after `--` is a value.
     arguments.extend(folder.into_iter().chain(variables).chain(options));
     Ok(Translated { arguments, notices: translation.notices })
+}
+
+fn is_directory_option(word: &OsStr) -> bool {
+    parts(word).is_some_and(|(name, _)| name == "data-dir" || name == "state-dir")
+}
+
+/// The first word of Charon's name for a command, which was also Hearth's in version 0.1.0.
+fn charon_name<'a>(path: &[&'a str]) -> &'a str {
+    let first = path.first().copied().unwrap_or_default();
+    // These commands do more than Charon's, so its variables must not steer an exit or a deposit.
+    if first == "validator" {
+        return first;
+    }
+
+    let has_moved_here =
+        |(old, new): &&(&str, &str)| SHARED.contains(old) && path.starts_with(&Vec::from_iter(new.split(' ')));
+    RENAMED.iter().find(has_moved_here).map_or(first, |(old, _)| old)
 }
 
 struct Translation<'a> {
@@ -248,10 +271,8 @@ fn boolean(text: &str) -> Option<bool> {
 
 #[cfg(test)]
 mod tests {
-    use clap::{CommandFactory, Parser};
-
     use super::*;
-    use crate::Cli;
+    use crate::commands::tree;
 
     /// Translates a command line with these variables. Returns it without the program's name, then the
     /// messages.
@@ -262,8 +283,8 @@ mod tests {
         };
         let given = ["hearth"].into_iter().chain(line.split(' ')).map(OsString::from);
         let Translated { arguments, notices } =
-            translate(&Cli::command(), given, variable).map_err(|error| error.to_string())?;
-        assert!(Cli::try_parse_from(&arguments).is_ok(), "{arguments:?}");
+            translate(&tree(), given, variable).map_err(|error| error.to_string())?;
+        assert!(tree().try_get_matches_from(&arguments).is_ok(), "{arguments:?}");
         let words: Vec<&str> = arguments.iter().skip(1).map(|word| word.to_str().unwrap()).collect();
         Ok((words.join(" "), notices.join("\n")))
     }
@@ -279,6 +300,8 @@ mod tests {
                 "",
             ),
             ("run --lock-file cluster-lock.json", "run --data-dir=.", ""),
+            ("charon dkg --timeout 2m --shutdown-delay 5s", "charon dkg --timeout 2m", "--shutdown-delay"),
+            ("validator --data-dir d list --json", "validator list --data-dir d --json", ""),
             (
                 "run --log-format console --log-output-path=a.log",
                 "run --log-format console --log-output-path=a.log",
@@ -330,7 +353,6 @@ mod tests {
             ("run --lock-file a/cluster-lock.json --private-key-file b/charon-enr-private-key", "same folder"),
             ("run --lock-file other.json", "--data-dir"),
             ("exit sign --all", "hearth validator exit VALIDATOR"),
-            ("version", "hearth --version"),
             ("alpha test all", "hearth doctor"),
             ("alpha edit recreate-private-keys --keymanager-address http://v:7500", "validator_keys"),
             ("edit add-validators --unverified", "check"),

@@ -1,7 +1,7 @@
 //! The command tree. Each command has a module of its name, and its subcommands are in the folder of that module.
 
 mod alerts;
-pub(crate) mod aliases;
+mod aliases;
 mod backup;
 mod charon;
 mod clients;
@@ -27,7 +27,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
-use crate::{conventions, help};
+use crate::{conventions, help, renamed};
 
 /// Run Ethereum validators together with other operators. Nobody holds the full key.
 #[derive(Parser)]
@@ -62,7 +62,7 @@ enum Command {
     /// Show whether your node is signing, and what to do next.
     ///
     /// Exit codes: 0 if the node is signing, 3 if it isn't, and 1 if it doesn't respond.
-    #[command(after_help = "Examples:\n  hearth status\n  hearth status --watch\n  hearth status --json")]
+    #[command(after_help = "Examples:\n  hearth status\n  hearth status --follow\n  hearth status --json")]
     Status(status::Arguments),
     /// Show your node's log.
     ///
@@ -96,14 +96,18 @@ enum Command {
     #[command(after_help = "Examples:\n  hearth doctor\n  hearth doctor beacons\n  hearth doctor report")]
     Doctor(doctor::Arguments),
     /// List and fix alerts, or set up notifications.
-    #[command(after_help = "Examples:\n  hearth alerts\n  hearth alerts fix\n  hearth alerts channels add ntfy")]
+    #[command(
+        after_help = "Examples:\n  hearth alerts\n  hearth alerts fix\n  hearth alerts channels add ntfy"
+    )]
     Alerts(alerts::Arguments),
     /// Show or change settings, such as your beacon node.
     Config(config::Arguments),
     /// Install and manage an execution client and a beacon node.
     ///
     /// Your node must be running. You don't need this if you already run Ethereum clients.
-    #[command(after_help = "Examples:\n  hearth clients suggest\n  hearth clients install\n  hearth clients logs")]
+    #[command(
+        after_help = "Examples:\n  hearth clients suggest\n  hearth clients install\n  hearth clients logs"
+    )]
     Clients(clients::Arguments),
     /// Show, renew, destroy or combine key shares.
     Keys(keys::Arguments),
@@ -146,7 +150,7 @@ enum Command {
 
 /// The whole tree, as the parser, the help and the completions use it.
 pub(crate) fn tree() -> clap::Command {
-    help::in_groups(aliases::describe(conventions::apply(Cli::command())))
+    help::in_groups(renamed::describe_aliases(conventions::apply(Cli::command())))
 }
 
 impl Cli {

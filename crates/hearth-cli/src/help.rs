@@ -1,108 +1,194 @@
-//! The commands in groups by task, for `hearth --help` and the manual, with their completions and man pages.
+//! The visible commands, for `hearth --help`, shell completions, man pages and the manual.
 
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context;
-use clap::Command;
+use clap::builder::PossibleValuesParser;
+use clap::{Arg, Command, ValueHint};
+use hearth_types::Network;
 
-/// Titles with their commands. The first group is in the order of a first day.
-const GROUPS: [(&str, &[&str]); 9] = [
-    ("First day", &["demo", "run", "plan", "invite", "join", "committee", "status"]),
-    ("Stake", &["validators", "deposit", "stake", "safe", "fee-recipient", "exit", "exit-by-file"]),
-    ("Keys and backups", &["backup", "keys", "edit", "slashing", "combine", "cluster", "enr"]),
-    ("Every day", &["duties", "performance", "clients", "away", "update", "restart", "stop"]),
-    ("Problems", &["alerts", "checks", "beacons", "reach", "logs", "diagnostics", "resume"]),
-    ("Notifications", &["channels", "metrics", "report-exit"]),
-    ("Improve a cluster", &["diversity", "drill", "watch", "charter", "report", "tell"]),
-    ("Other programs and networks", &["create", "dkg", "import", "export", "ssv"]),
-    ("Servers", &["settings", "skip", "relay", "completions"]),
+/// Headings with their commands. The first group is in the order that a new user needs them.
+const GROUPS: [(&str, &[&str]); 4] = [
+    ("Get started", &["demo", "run", "cluster", "backup", "validator"]),
+    ("Every day", &["status", "logs", "alerts", "doctor", "config", "stop", "restart", "update"]),
+    ("Advanced", &["clients", "keys", "slashing", "safe", "ssv", "charon"]),
+    ("Other", &["version", "completions"]),
 ];
 
-/// Lists the commands in groups. clap has only one list, so each group is rendered as a program of its own.
-pub(crate) fn in_groups(program: Command) -> Command {
-    let header = *program.get_styles().get_header();
-    let group = |(title, names): &(&str, &[&'static str])| {
-        let commands = (0..).zip(*names).filter_map(|(order, name)| {
-            let about = program.find_subcommand(name)?.get_about()?.clone();
-            Some(Command::new(*name).about(about).display_order(order))
-        });
-        let list =
-            Command::new("hearth").max_term_width(110).disable_help_subcommand(true).subcommands(commands);
-        let list = list.help_template("{subcommands}").render_help();
-        format!("{header}{title}:{header:#}\n{}\n\n", list.ansi().to_string().trim_end())
-    };
-    let groups: String = GROUPS.iter().map(group).collect();
-    program.help_template(format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{groups}{header}Options:{header:#}\n{{options}}\n\n\
-         For the details of a command: hearth COMMAND --help"
+/// Lists the commands under headings, which clap can't do.
+pub(crate) fn in_groups(tree: Command) -> Command {
+    let header = *tree.get_styles().get_header();
+    let literal = *tree.get_styles().get_literal();
+
+    let mut list = String::new();
+    for (title, names) in GROUPS {
+        list += &format!("{header}{title}:{header:#}\n");
+        for name in names {
+            let about = tree.find_subcommand(name).and_then(Command::get_about).cloned().unwrap_or_default();
+            list += &format!("  {literal}{name:<11}{literal:#}  {about}\n");
+        }
+    }
+
+    tree.help_template(format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}\n\
+         For options and examples: hearth COMMAND --help"
     ))
 }
 
-/// Prints the completions of all commands and options.
-pub(crate) fn completions(shell: clap_complete::Shell, mut program: Command) -> ExitCode {
-    let mut script = Vec::new();
-    clap_complete::generate(shell, &mut program, "hearth", &mut script);
-    crate::output::line(String::from_utf8_lossy(&script));
+/// Each command that the help lists, with its whole name, such as `hearth backup create`.
+pub(crate) fn visible_commands(tree: &Command) -> Vec<(String, &Command)> {
+    fn collect<'a>(parent: &'a Command, path: &str, found: &mut Vec<(String, &'a Command)>) {
+        for command in visible_subcommands(parent) {
+            let path = format!("{path} {}", command.get_name());
+            found.push((path.clone(), command));
+            collect(command, &path, found);
+        }
+    }
+
+    let mut found = Vec::new();
+    collect(tree, "hearth", &mut found);
+    found
+}
+
+/// Leaves out the `help` that clap adds, which repeats the whole tree.
+fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    command.get_subcommands().filter(|command| !command.is_hide_set() && command.get_name() != "help")
+}
+
+/// Prints the completions of the visible commands and options.
+pub(crate) fn completions(shell: clap_complete::Shell, tree: &Command) -> ExitCode {
+    crate::output::verbatim(completion_script(shell, tree));
     ExitCode::SUCCESS
 }
 
+fn completion_script(shell: clap_complete::Shell, tree: &Command) -> String {
+    let mut tree = without_hidden(tree).version(env!("HEARTH_VERSION_TEXT"));
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut tree, "hearth", &mut script);
+    String::from_utf8_lossy(&script).into_owned()
+}
+
+/// Copies what a shell should offer. clap_complete would also offer hidden commands and options.
+fn without_hidden(command: &Command) -> Command {
+    let options = command.get_arguments().filter(|option| !option.is_hide_set());
+    Command::new(command.get_name().to_owned())
+        .about(command.get_about().cloned().unwrap_or_default())
+        .disable_help_subcommand(true)
+        .args(options.map(for_completion))
+        .subcommands(visible_subcommands(command).map(without_hidden))
+}
+
+/// Copies an option without its rules, which can name hidden options.
+fn for_completion(option: &Arg) -> Arg {
+    let mut copy = Arg::new(option.get_id())
+        .short(option.get_short())
+        .action(option.get_action().clone())
+        .global(option.is_global_set())
+        .help(option.get_help().cloned().unwrap_or_default());
+    if let Some(long) = option.get_long() {
+        copy = copy.long(long.to_owned());
+    }
+    if !option.get_action().takes_values() {
+        return copy;
+    }
+
+    if option.get_long() == Some("network") {
+        let networks = Network::public().map(|network| network.name.to_string());
+        return copy.value_parser(PossibleValuesParser::new(networks));
+    }
+    let values = option.get_possible_values();
+    if !values.is_empty() {
+        return copy.value_parser(PossibleValuesParser::new(values));
+    }
+
+    // Without a hint, shells offer file names for every value.
+    let mut value_names = option.get_value_names().unwrap_or_default().iter();
+    let is_path =
+        option.get_value_hint() == ValueHint::AnyPath || value_names.any(|name| name.contains("FILE"));
+    copy.value_hint(if is_path { ValueHint::AnyPath } else { ValueHint::Other })
+}
+
 /// Writes a man page for each visible command, such as `hearth-backup-create.1`.
-pub(crate) fn write_man_pages(program: Command, folder: &Path) -> anyhow::Result<ExitCode> {
+pub(crate) fn write_man_pages(tree: &Command, folder: &Path) -> anyhow::Result<ExitCode> {
     std::fs::create_dir_all(folder)
-        .and_then(|()| clap_mangen::generate_to(program, folder))
+        .and_then(|()| clap_mangen::generate_to(tree.clone(), folder))
         .with_context(|| format!("cannot write the man pages to {}", folder.display()))?;
     Ok(ExitCode::SUCCESS)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
-    use clap::CommandFactory;
-
     use super::*;
-    use crate::Cli;
-
-    fn visible(command: &Command) -> impl Iterator<Item = &Command> {
-        command.get_subcommands().filter(|command| !command.is_hide_set())
-    }
+    use crate::commands::tree;
+    use crate::renamed::RENAMED;
 
     #[test]
-    fn every_command_is_in_one_group() {
-        let program = Cli::command();
+    fn every_command_is_in_one_group_and_the_help_fits_a_screen() {
         let mut grouped = GROUPS.map(|(_, names)| names).concat();
         grouped.sort_unstable();
-        assert_eq!(grouped, Vec::from_iter(visible(&program).map(Command::get_name).collect::<BTreeSet<_>>()));
-        let help = in_groups(program.clone()).render_help().to_string();
+        let mut tree = tree();
+        let mut visible = Vec::from_iter(visible_subcommands(&tree).map(Command::get_name));
+        visible.sort_unstable();
+        assert_eq!(grouped, visible);
+
+        let help = tree.render_help().to_string();
         let listed = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-        assert_eq!(listed.filter(|word| !word.is_empty()).take(7).collect::<Vec<_>>(), GROUPS[0].1, "{help}");
+        assert_eq!(listed.take(5).collect::<Vec<_>>(), GROUPS[0].1, "{help}");
+        assert!(help.lines().count() <= 32, "{help}");
+        assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
     }
 
     #[test]
     fn only_visible_commands_get_a_man_page() {
         let folder = tempfile::tempdir().unwrap();
-        write_man_pages(Cli::command(), folder.path()).unwrap();
+        write_man_pages(&tree(), folder.path()).unwrap();
 
         let page = std::fs::read_to_string(folder.path().join("hearth-backup-create.1")).unwrap();
         assert!(page.contains("hearth backup create") && page.contains(r"\-\-data\-dir"), "{page}");
         assert!(folder.path().join("hearth.1").exists());
         assert!(!folder.path().join("hearth-signer.1").exists());
+        assert!(!folder.path().join("hearth-invite.1").exists());
     }
 
-    fn rows(above: &str, command: &Command) -> String {
-        let name = format!("{above} {}", command.get_name());
-        let row = format!("| `{name}` | {} |\n", command.get_about().unwrap().to_string().replace('|', "\\|"));
-        visible(command).fold(row, |all, below| all + &rows(&name, below))
+    #[test]
+    fn completions_offer_networks_and_nothing_hidden() {
+        use clap_complete::Shell::{Bash, Fish, PowerShell, Zsh};
+
+        for shell in [Bash, Fish, PowerShell, Zsh] {
+            let script = completion_script(shell, &tree());
+            assert!(script.contains("force-exit") && script.contains("data-dir"), "{shell}");
+            for hidden in ["key-splitter", "run-script", "report-exit", "kept-running-by", "state-dir"] {
+                assert!(!script.contains(hidden), "{shell} offers {hidden}");
+            }
+        }
+
+        let script = completion_script(Bash, &tree());
+        for case in script.split("--network)").skip(1) {
+            assert!(case.lines().nth(1).unwrap().contains("hoodi"), "{case:.200}");
+        }
     }
 
     #[test]
     fn manual_lists_every_command() {
-        let program = Cli::command();
-        let mut page = String::from("# Commands\n\nAdd `--help` for the options of a command.\n");
+        let tree = tree();
+        let commands = visible_commands(&tree);
+        let mut page = String::from("# Commands\n\nAdd `--help` to a command for its options and examples.\n");
         for (title, names) in GROUPS {
             page += &format!("\n## {title}\n\n| Command | What it does |\n| --- | --- |\n");
-            page.extend(names.iter().map(|name| rows("hearth", program.find_subcommand(name).unwrap())));
+            for name in names {
+                for (path, command) in commands.iter().filter(|(path, _)| path.split(' ').nth(1) == Some(name))
+                {
+                    let about = command.get_about().unwrap().to_string().replace('|', "\\|");
+                    page += &format!("| `{path}` | {about} |\n");
+                }
+            }
+        }
+
+        page += "\n## Names from version 0.1.0\n\nThese names keep working, with the same options, JSON and exit codes.\n";
+        page += "\n| In 0.1.0 | Now |\n| --- | --- |\n";
+        for (old, new) in RENAMED {
+            page += &format!("| `{old}` | `hearth {new}` |\n");
         }
         hearth_testkit::assert_generated("docs/commands.md", &page);
     }

@@ -1,7 +1,7 @@
 //! Log output: to standard error or a file, as text or JSON lines.
 
 use std::fs::{File, OpenOptions};
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -38,7 +38,7 @@ pub(crate) struct LogArguments {
     #[arg(long, default_value = USUAL_FILTER, env = "HEARTH_LOG")]
     log_level: String,
     /// Append the log to this file, which is renamed to FILE.old at 10 MB.
-    #[arg(long, visible_alias = "log-output-path", value_name = "FILE", value_parser = path())]
+    #[arg(long, alias = "log-output-path", value_name = "FILE", value_parser = path())]
     log_file: Option<PathBuf>,
 }
 
@@ -104,7 +104,7 @@ fn filter(given: &str) -> anyhow::Result<EnvFilter> {
 fn start_with(arguments: &LogArguments, recent: Option<RecentLog>) -> anyhow::Result<()> {
     let filter = filter(&arguments.log_level)?;
     let (queue, colors) = match &arguments.log_file {
-        None => (LineQueue::to(io::stderr()), io::stderr().is_terminal()),
+        None => (LineQueue::to(io::stderr()), crate::output::stderr_has_color()),
         Some(path) => {
             let file = LogFile::open(path).with_context(|| format!("--log-file {}", path.display()))?;
             (LineQueue::to(file), false)

@@ -1,15 +1,84 @@
 //! Terminal output of all commands.
+//!
+//! Text for people goes through [`line`] and [`stderr_line`], which complete the commands in it and wrap it. Data goes
+//! through [`verbatim`].
 
-use std::io::{self, ErrorKind, Write};
+mod color;
+mod wrap;
+
+use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
+use clap::Command;
+pub(crate) use color::{Tone, stderr_has_color};
+
 use crate::line_queue::LineQueue;
+use crate::{hints, invocation};
+
+/// Narrower terminals wrap by themselves, because indented text wouldn't fit.
+const MIN_WIDTH: usize = 40;
 
 /// Standard output of a server.
 static QUEUED: OnceLock<LineQueue> = OnceLock::new();
 /// First error that kept a part of the result from being written.
 static UNWRITTEN: OnceLock<io::Error> = OnceLock::new();
+static BUILD_TREE: OnceLock<fn() -> Command> = OnceLock::new();
+
+/// Turns on color, wrapping and the completion of commands. `build_tree` only runs once a text has a command, because a
+/// node or a signer would keep the tree's memory.
+pub(crate) fn start(build_tree: fn() -> Command) {
+    BUILD_TREE.get_or_init(|| build_tree);
+    color::detect();
+}
+
+/// The command tree, if this line may have a command.
+fn tree_for(line: &str) -> Option<&'static Command> {
+    static TREE: OnceLock<Command> = OnceLock::new();
+    if !line.contains("hearth ") {
+        return None;
+    }
+
+    let build_tree = BUILD_TREE.get()?;
+    Some(TREE.get_or_init(|| {
+        let mut tree = build_tree();
+        tree.build();
+        tree
+    }))
+}
+
+/// Adds the options that make the commands in a text reach the same node as the current command.
+pub(crate) fn with_complete_commands(text: &str) -> String {
+    let carried = invocation::carried_options();
+    let options = Vec::from_iter(carried.iter().map(|(name, value)| (*name, argument(value))));
+    if options.is_empty() {
+        return text.to_owned();
+    }
+
+    let lines = text.split('\n').map(|line| match tree_for(line) {
+        Some(tree) => hints::complete(line, tree, &options),
+        None => line.to_owned(),
+    });
+    Vec::from_iter(lines).join("\n")
+}
+
+/// Completes the commands in a text, and wraps it if the stream is a terminal.
+pub(crate) fn for_people(text: &str, stream: &impl IsTerminal) -> String {
+    let text = with_complete_commands(text);
+    if BUILD_TREE.get().is_none() || !stream.is_terminal() {
+        return text;
+    }
+    let width = crossterm::terminal::size().map_or(0, |(columns, _)| usize::from(columns));
+    if width < MIN_WIDTH {
+        return text;
+    }
+
+    let lines = text.split('\n').map(|line| {
+        let hints = tree_for(line).map(|tree| hints::find(line, tree)).unwrap_or_default();
+        wrap::wrap(line, width, &Vec::from_iter(hints.into_iter().map(|hint| hint.range)))
+    });
+    Vec::from_iter(lines).join("\n")
+}
 
 /// Keeps [`line`] from waiting for a reader. For servers.
 pub(crate) fn never_wait() {
@@ -21,8 +90,17 @@ pub(crate) fn finish() {
     QUEUED.get().into_iter().for_each(LineQueue::finish);
 }
 
-/// Prints one line of the result.
+/// Prints a part of the result for people. With `--json`, standard output is data, so the text stays as it is.
 pub(crate) fn line(text: impl AsRef<str>) {
+    if invocation::wants_json() {
+        verbatim(text);
+    } else {
+        verbatim(for_people(text.as_ref(), &io::stdout()));
+    }
+}
+
+/// Prints data, or a text for another computer, exactly as it is.
+pub(crate) fn verbatim(text: impl AsRef<str>) {
     match QUEUED.get() {
         Some(queue) => queue.push(format!("{}\n", text.as_ref()).into_bytes()),
         None => _ = next_line(text),
@@ -49,13 +127,18 @@ pub(crate) fn exit_code(code: ExitCode) -> ExitCode {
 
 /// Prints one line that is not part of the result, such as progress or a warning.
 pub(crate) fn stderr_line(text: impl AsRef<str>) {
+    stderr_verbatim(for_people(text.as_ref(), &io::stderr()));
+}
+
+/// Prints to standard error exactly as it is.
+pub(crate) fn stderr_verbatim(text: impl AsRef<str>) {
     let _unread = writeln!(io::stderr(), "{}", text.as_ref());
 }
 
 /// Prints the warnings of a successful command.
 pub(crate) fn warnings(warnings: &[String]) {
     for warning in warnings {
-        stderr_line(format!("\nWarning: {warning}"));
+        stderr_line(format!("\n{} {warning}", Tone::Warning.paint_stderr("Warning:")));
     }
 }
 
@@ -92,24 +175,6 @@ pub(crate) fn counted(number: usize, thing: &str) -> String {
     }
 }
 
-/// Prints an error with its causes, the outermost first.
-pub(crate) fn error(error: &anyhow::Error) {
-    stderr_line(format!("hearth: {}", causes(error)));
-}
-
-/// Text of an error. It may quote a foreign file, so its characters are replaced like those of a name.
-fn causes(error: &anyhow::Error) -> String {
-    let mut causes: Vec<String> = Vec::new();
-    for cause in error.chain() {
-        let text = cause.to_string().lines().map(plain).collect::<Vec<_>>().join("\n");
-        // Many errors already include their cause.
-        if !causes.last().is_some_and(|outer| outer.contains(&text)) {
-            causes.push(text);
-        }
-    }
-    causes.join("\n  because: ")
-}
-
 /// The first of these paths, and the number of the others.
 pub(crate) fn paths(paths: &[std::path::PathBuf]) -> String {
     match paths {
@@ -123,7 +188,7 @@ pub(crate) fn paths(paths: &[std::path::PathBuf]) -> String {
 pub(crate) fn print_json(answer: &impl serde::Serialize) {
     // The answer came as JSON, so it can be written as JSON.
     if let Ok(text) = serde_json::to_string_pretty(answer) {
-        line(text);
+        verbatim(text);
     }
 }
 
@@ -148,11 +213,5 @@ mod tests {
     #[test]
     fn control_characters_in_a_name_are_replaced() {
         assert_eq!(plain("a\u{1b}[2Jb\n\u{202e}c"), "a\u{fffd}[2Jb\u{fffd}\u{fffd}c");
-    }
-
-    #[test]
-    fn control_characters_in_an_error_are_replaced() {
-        let error = anyhow::anyhow!("no field \u{1b}[2J").context("Two\nlines");
-        assert_eq!(causes(&error), "Two\nlines\n  because: no field \u{fffd}[2J");
     }
 }

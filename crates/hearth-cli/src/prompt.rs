@@ -1,22 +1,35 @@
 //! Questions that a command asks in the terminal.
 
 use std::io::{IsTerminal, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::output;
 
-/// Asks for confirmation. Returns whether the owner types `phrase`, and `false` without a terminal.
+static WAS_DECLINED: AtomicBool = AtomicBool::new(false);
+
+/// Asks for confirmation. Returns whether the user types `phrase`, and `false` without a terminal.
 pub(crate) fn agreed(question: &str, phrase: &str) -> bool {
-    if !std::io::stdin().is_terminal() {
+    let is_confirmed = if std::io::stdin().is_terminal() {
+        answer(question).is_some_and(|answer| answer.trim().eq_ignore_ascii_case(phrase))
+    } else {
         output::stderr_line("This command needs a confirmation. Without a terminal, add --yes.");
-        return false;
-    }
-    answer(question).is_some_and(|answer| answer.trim().eq_ignore_ascii_case(phrase))
+        false
+    };
+    WAS_DECLINED.store(!is_confirmed, Ordering::Relaxed);
+    is_confirmed
+}
+
+/// Whether the last confirmation was refused or couldn't be asked for.
+pub(crate) fn was_declined() -> bool {
+    WAS_DECLINED.load(Ordering::Relaxed)
 }
 
 /// Asks for a line. `None`: the input has ended.
 pub(crate) fn answer(question: &str) -> Option<String> {
-    let _shown = write!(std::io::stderr(), "{question} ").and_then(|()| std::io::stderr().flush());
+    let mut stderr = std::io::stderr();
+    let question = output::for_people(question, &stderr);
+    let _shown = write!(stderr, "{question} ").and_then(|()| stderr.flush());
+
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer).is_ok_and(|bytes| bytes > 0).then_some(answer)
 }
-

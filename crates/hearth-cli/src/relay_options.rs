@@ -15,7 +15,7 @@ pub(crate) struct RelayArguments {
     /// page.
     ///
     /// Clusters with relays in their own settings.toml do not use it.
-    #[arg(long = "relay", visible_alias = "p2p-relays", num_args = 1.., value_name = "ADDRESS")]
+    #[arg(long = "relay", alias = "p2p-relays", num_args = 1.., value_name = "ADDRESS")]
     relays: Vec<String>,
     /// Use the public relays of Obol, through which operators with Charon meet.
     ///

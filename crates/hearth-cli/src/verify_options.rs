@@ -13,7 +13,7 @@ use crate::testnet::TestnetArguments;
 pub(crate) struct ExecutionClientArgument {
     /// Execution client that checks signatures of contract wallets (such as a Safe), for example
     /// http://127.0.0.1:8545. Without it, they count as invalid.
-    #[arg(long, value_name = "URL")]
+    #[arg(long = "execution-client", alias = "execution-client-rpc-endpoint", value_name = "URL")]
     execution_client_rpc_endpoint: Option<String>,
 }
 

@@ -7,7 +7,7 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use hearth_api::wallet::{Transaction, WalletResult};
 use hearth_wallet::{Call, FileForm, PageRequest, WalletPage, write_new};
@@ -57,7 +57,10 @@ impl WalletArguments {
             return send_now(transaction, json).await;
         }
 
-        let call = Call::new(transaction)?;
+        let call = match Call::new(transaction) {
+            Err(_) if practice::is_practice_chain(transaction.chain_id) => bail!(practice::NEEDS_BROWSER),
+            call => call?,
+        };
         let shown = match self.file() {
             Some((file, form)) => {
                 let name = file.display().to_string();
@@ -213,6 +216,7 @@ mod tests {
     use hearth_api::wallet::DataPart;
     use hearth_demo::rehearsal::{PracticeDirs, pay_with_practice_wallet};
     use hearth_types::Network;
+    use hearth_types::typed::{PRACTICE_WALLETS, checksum_address};
 
     use super::*;
 
@@ -290,6 +294,14 @@ mod tests {
         let transaction = Transaction { chain_id: Network::practice().chain_id, ..exit() };
         let error = browser.hand_over(&transaction, false).await.unwrap_err();
         assert!(error.to_string().contains("only the wallet of a practice run"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn values_for_the_practice_wallet_are_never_printed() {
+        let from = Some(checksum_address(&PRACTICE_WALLETS[0]));
+        let transaction = Transaction { chain_id: Network::practice().chain_id, from, ..exit() };
+        let error = WalletArguments::default().hand_over(&transaction, false).await.unwrap_err();
+        assert_eq!(error.to_string(), practice::NEEDS_BROWSER);
     }
 
     #[test]

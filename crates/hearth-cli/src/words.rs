@@ -6,6 +6,8 @@ use hearth_types::DutyKind;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
+use crate::output::Tone;
+
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
@@ -87,11 +89,11 @@ pub(crate) const fn duty(kind: DutyKind) -> &'static str {
 }
 
 /// Symbol and name of a severity.
-pub(crate) const fn severity(severity: Severity) -> &'static str {
+pub(crate) fn severity(severity: Severity) -> String {
     match severity {
-        Severity::Info => "(i) info",
-        Severity::Warning => "/!\\ warning",
-        Severity::Critical => "[X] critical",
+        Severity::Info => "info".to_owned(),
+        Severity::Warning => Tone::Warning.paint("warning"),
+        Severity::Critical => Tone::Bad.paint("CRITICAL"),
     }
 }
 

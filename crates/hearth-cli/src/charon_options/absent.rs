@@ -187,7 +187,6 @@ pub(super) const FLAGS: [&str; 14] = [
 /// Alternative to a command that only Charon has. `command` is its first word, or empty.
 pub(super) fn instead(command: &str, word: &str) -> Option<&'static str> {
     Some(match (command, word) {
-        ("", "version") => "hearth --version",
         ("", "feerecipient") => "hearth validator fee-recipient ADDRESS",
         ("", "alpha") => "hearth doctor, or to change a cluster: hearth charon edit",
         ("exit", "active-validator-list") => "hearth validator exit",
@@ -203,10 +202,8 @@ pub(super) fn instead(command: &str, word: &str) -> Option<&'static str> {
 mod tests {
     use std::collections::BTreeSet;
 
-    use clap::CommandFactory as _;
-
     use crate::charon_options::Translation;
-    use crate::Cli;
+    use crate::commands::tree;
 
     const LOG: &str = "log-color log-format log-level log-output-path";
     const P2P: &str = "p2p-disable-reuseport p2p-external-hostname p2p-external-ip p2p-relays p2p-tcp-address \
@@ -300,7 +297,7 @@ mod tests {
 
     #[test]
     fn every_option_of_charon_works_or_has_an_answer() {
-        let program = Cli::command();
+        let program = tree();
         for (name, options) in OF_CHARON {
             let words: Vec<&str> = name.split(' ').collect();
             let command =

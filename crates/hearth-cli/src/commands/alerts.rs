@@ -11,13 +11,13 @@ use hearth_api::alerts::{Alert, SnoozeRequest};
 use hearth_api::commands::{AlertsReply, AlertsRequest, StatusRequest};
 use hearth_api::view::NodeView;
 
-use crate::commands::cluster::away::end_ms;
 use self::fix::fix;
+use crate::commands::cluster::away::end_ms;
 use crate::commands::status::alert_lines;
-use crate::words::now_ms;
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::now_ms;
 
 /// Options of `hearth alerts`.
 #[derive(Args)]
@@ -52,6 +52,11 @@ enum Command {
         #[arg(value_name = "TIME", num_args = 1..=2, default_value = "1h")]
         time: Vec<String>,
     },
+    /// Set up notifications by ntfy, Telegram, email or webhook.
+    Channels(channels::Arguments),
+    /// Print alerting rules for Prometheus, or a dashboard for Grafana.
+    #[command(subcommand)]
+    Metrics(metrics::Command),
     /// Print the steps against every kind of alert as Markdown, for your incident response plan.
     Handbook,
 }
@@ -60,12 +65,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     match &arguments.command {
         Some(Command::Fix { code }) => return asking(fix(&arguments.node, code.as_deref())),
         Some(Command::Snooze { code, time }) => return asking(snooze(&arguments.node, code, time)),
+        Some(Command::Channels(arguments)) => return channels::run(arguments),
+        Some(Command::Metrics(command)) => return Ok(metrics::run(*command)),
         Some(Command::Handbook) => {
             let page = hearth_monitor::monitoring::handbook();
             if arguments.node.json {
                 print_json(&page);
             } else {
-                output::line(page.trim_end());
+                output::verbatim(page.trim_end());
             }
             return Ok(ExitCode::SUCCESS);
         }

@@ -41,8 +41,8 @@ pub(crate) enum Command {
 
 pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
     match command {
-        Command::Import(arguments) => transfer::import(&arguments),
-        Command::Export(arguments) => transfer::export(&arguments),
+        Command::Import(arguments) => transfer::import(*arguments),
+        Command::Export(arguments) => transfer::export(*arguments),
         Command::Create(command) => create::run(command),
         Command::Dkg(arguments) => dkg::run(&arguments),
         Command::Edit(command) => edit::run(command),

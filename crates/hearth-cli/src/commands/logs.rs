@@ -14,10 +14,10 @@ use hearth_monitor::lifetime::Service;
 use hearth_types::Slot;
 
 use crate::node::log_file;
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::{moment, now_ms};
 
 const DEFAULT_LINES: u32 = 200;
 /// Time between two requests for new lines.
@@ -39,7 +39,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "SLOT")]
     slot: Option<u64>,
     /// Number of lines to show, at most 1000.
-    #[arg(long, short = 'n', default_value_t = DEFAULT_LINES, value_name = "NUMBER")]
+    #[arg(long = "limit", alias = "lines", short = 'n', default_value_t = DEFAULT_LINES, value_name = "NUMBER")]
     lines: u32,
     /// Print new lines as they come, until stopped. With --json, each line is an object.
     #[arg(long, short = 'f')]
@@ -79,7 +79,8 @@ impl Printer {
 
 /// Explanation of a line; `None` for a detail.
 fn meaning(line: &LogLine) -> Option<&'static str> {
-    let unknown = "This line has no explanation. It may come from a library. For help, run: hearth doctor report";
+    let unknown =
+        "This line has no explanation. It may come from a library. For help, run: hearth doctor report";
     line.explanation().or_else(|| (line.level <= LogLevel::Info).then_some(unknown))
 }
 
@@ -143,6 +144,7 @@ async fn stopped(request: &LogsRequest, arguments: &Arguments, error: UiError) -
     }
     let lines = log_file::last_lines(&path).with_context(|| format!("cannot read {}", path.display()))?;
     output::stderr_line(format!("The node is not running. These lines are from {}.\n", path.display()));
+    crate::node::mention_running_nodes(&arguments.node.folder());
     print(&request.answer(&lines), arguments);
     if let Some(command) = Service::of_folder(&arguments.node.folder()).await.journal_command() {
         output::stderr_line(format!("\nThe service has its own log: {command}"));

@@ -10,8 +10,8 @@ mod text;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
-pub(crate) use arguments::Arguments;
-use arguments::{Command, NodeCommand};
+pub(crate) use arguments::{Arguments, Signing};
+use arguments::{Checked, Command, NodeCommand, WalletCommand};
 use hearth_api::error::UiError;
 use hearth_api::shared_stake::{ChangeSharedRequest, SharedChange, SharedStakeRequest, SharedStakeView};
 use hearth_api::wallet::WalletResult;
@@ -19,10 +19,11 @@ use hearth_types::ClusterId;
 use serde_json::json;
 pub(crate) use text::status_line;
 
+use crate::commands::validator::deposit::overrides::SharedOverrides;
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 
 /// The node and the cluster that the options select.
 struct Target<'a> {
@@ -34,7 +35,11 @@ impl Target<'_> {
     /// Command for the same shared stake. `rest` follows `hearth safe`.
     fn command(&self, rest: &str) -> String {
         let cluster = self.cluster.map(|id| format!(" --cluster {:.10}", id.to_string())).unwrap_or_default();
-        self.node.command(&format!("{}{cluster}", format!("hearth safe {rest}").trim_end()))
+        let command = match rest.split_once(' ') {
+            Some(("deposit", options)) => format!("hearth validator deposit send {options}"),
+            _ => format!("hearth safe {rest}"),
+        };
+        self.node.command(&format!("{}{cluster}", command.trim_end()))
     }
 
     async fn read(&self) -> Result<SharedStakeView, UiError> {
@@ -75,6 +80,28 @@ pub(crate) fn run(Arguments { command, node, which }: &Arguments) -> anyhow::Res
     })
 }
 
+/// Proposes the next deposit to the members of a shared stake.
+pub(super) async fn propose_deposit(
+    node: &NodeArguments,
+    cluster: ClusterId,
+    signing: Signing,
+    confirm_checked: bool,
+    overrides: SharedOverrides,
+) -> anyhow::Result<ExitCode> {
+    let command = WalletCommand::Deposit { checked: Checked { confirm_checked }, signing, overrides };
+    signing::run(&command, &mut node.connect().await?, &Target { node, cluster: Some(cluster) }).await
+}
+
+/// Proposes a forced exit to the members of a shared stake.
+pub(super) async fn propose_exit(
+    node: &NodeArguments,
+    cluster: ClusterId,
+    signing: Signing,
+) -> anyhow::Result<ExitCode> {
+    let command = WalletCommand::ForceExit(signing);
+    signing::run(&command, &mut node.connect().await?, &Target { node, cluster: Some(cluster) }).await
+}
+
 /// Reads the stake only for a command that needs it, because a node without the plan has none to show.
 async fn perform(command: &NodeCommand, target: &Target<'_>) -> anyhow::Result<()> {
     let change = match command {
@@ -91,7 +118,11 @@ async fn perform(command: &NodeCommand, target: &Target<'_>) -> anyhow::Result<(
                 &input::proposal(shared, hash.as_deref())?.text
             };
             ensure!(!text.is_empty(), "this node has lost the plan. Ask another member for it");
-            target.print(&json!({ "text": text }), text);
+            if target.node.json {
+                print_json(&json!({ "text": text }));
+            } else {
+                output::verbatim(text);
+            }
             return Ok(());
         }
         NodeCommand::Signed { hash, signature } => {

@@ -1,10 +1,10 @@
 //! `hearth ssv …`.
 
-pub(crate) mod input;
 mod chain;
 mod change;
 mod dkg;
 mod handover;
+pub(crate) mod input;
 mod manage;
 pub(crate) mod operator;
 mod operators;
@@ -27,13 +27,14 @@ use hearth_types::{OwnerAddress, OwnerNonce};
 
 use self::chain::{BeaconArguments, ChainArguments};
 use self::handover::HandoverArguments;
+pub(super) use self::manage::{OwnerOptions, exit};
+use crate::commands::cluster::moved_keys::Choice;
+use crate::commands::internal::signer::signer_program;
 use crate::given::path;
 use crate::installation::warn_after_sudo;
-use crate::commands::cluster::moved_keys::Choice;
 use crate::output;
 use crate::progress::work;
 use crate::secret::secret;
-use crate::commands::internal::signer::signer_program;
 
 /// Number of validators that are listed.
 const SHOWN_VALIDATORS: usize = 20;
@@ -189,7 +190,7 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
         "\nNext steps\n  \
          1. Remove these keys from your old validator client permanently. Two signers with one key get it slashed.\n  \
          2. Compare the file with the chain, immediately before you register it:\n     \
-         hearth ssv check {file} --execution-client-rpc-endpoint URL\n  \
+         hearth ssv check {file} --execution-client URL\n  \
          3. Register the validators with hearth ssv register, or in the web app of SSV Network. Use this account:\n     \
          {owner}\n     \
          If it registers another validator first, this file is no longer valid. Then make a new one.\n\n\
@@ -255,7 +256,7 @@ fn check(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
              whether they accept new validators, and whether the first nonce is the number of validators\n\
              that the owner has registered so far. Also not checked: whether another program signs for\n\
              these validators. Two signers with one key get it slashed.\n\
-             To check it, add --execution-client-rpc-endpoint with the address of an execution client.",
+             To check it, add --execution-client with the address of an execution client.",
         );
     }
     Ok(ExitCode::SUCCESS)

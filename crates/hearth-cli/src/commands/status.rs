@@ -24,11 +24,10 @@ use hearth_api::view::{
 use hearth_monitor::lifetime::Service;
 use hearth_types::ClockAccuracy;
 
-use crate::words::{deposit_queue, duty, moment, now_ms, severity, span};
 use crate::node::{NodeArguments, asking};
-use self::{earnings, to_do};
 use crate::output::print_json;
-use crate::output;
+use crate::output::{self, Tone};
+use crate::words::{deposit_queue, duty, moment, now_ms, severity, span};
 
 /// Time without a message after which the node counts as ended. It sends one at least every five seconds.
 const SILENCE: Duration = Duration::from_secs(15);
@@ -41,7 +40,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     node: NodeArguments,
     /// Print a line for every change, until stopped. With --json, each line is the full status.
-    #[arg(long)]
+    #[arg(long, short = 'f')]
     follow: bool,
     /// Add what the nodes of the other operators report about themselves.
     #[arg(long, conflicts_with = "follow")]
@@ -139,7 +138,7 @@ fn exit_code(view: &NodeView) -> ExitCode {
 
 /// Status as text.
 fn text(view: &NodeView, now_ms: u64) -> String {
-    let mut lines = vec![hearth_api::health::headline(&view.health, view.clusters.is_empty())];
+    let mut lines = vec![headline(view)];
     if view.node.practice {
         lines.insert(0, "Practice: this node is on a simulated chain, without real stake.".to_owned());
     }
@@ -149,7 +148,7 @@ fn text(view: &NodeView, now_ms: u64) -> String {
         span(now_ms.saturating_sub(view.node.started_ms))
     );
     let chain = view.network.as_ref().map(|network| {
-        let test = if network.test { " (test network)" } else { "" };
+        let test = if network.test { " (testnet)" } else { "" };
         let slot = view.slot.map_or("before genesis".to_owned(), |slot| {
             let epoch = slot.get().checked_div(network.slots_per_epoch).unwrap_or_default();
             format!("slot {slot}, epoch {epoch}")
@@ -186,6 +185,16 @@ fn text(view: &NodeView, now_ms: u64) -> String {
     lines.join("\n")
 }
 
+fn headline(view: &NodeView) -> String {
+    let headline = hearth_api::health::headline(&view.health, view.clusters.is_empty());
+    match view.health.state {
+        _ if view.clusters.is_empty() => headline,
+        _ if exit_code(view) != ExitCode::SUCCESS => Tone::Bad.paint(&headline),
+        HealthState::Healthy => Tone::Good.paint(&headline),
+        _ => Tone::Warning.paint(&headline),
+    }
+}
+
 /// Conditions that the other operators' nodes report.
 fn conditions(view: &NodeView, now_ms: u64) -> String {
     let mut lines = Vec::new();
@@ -208,7 +217,7 @@ fn cluster_lines(view: &NodeView, cluster: &ClusterView, has_several: bool, now_
     let operators = cluster.seats.len();
     let name = &cluster.name;
     let mut lines =
-        vec![format!("Cluster {name:?}: {validators}, {} of {operators} operators sign", cluster.needed)];
+        vec![format!("Cluster {name:?}: {validators}, threshold {} of {operators}", cluster.needed)];
     if has_several {
         lines.push(format!("  {}", hearth_api::health::headline(&cluster.health, false)));
     }
@@ -254,7 +263,8 @@ fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
         format!("  {} may be absent until {until} ({})", name(absence.operator), absence.reason.name())
     });
     let request = request.iter().map(|request| format!("  Absence of this node: {}", request.sentence));
-    let drills = drills.iter().map(|drill| format!("  Drill: {}   (hearth cluster drill show)", drill.sentence));
+    let drills =
+        drills.iter().map(|drill| format!("  Drill: {}   (hearth cluster drill show)", drill.sentence));
     let contacts = contacts.iter().filter(|contact| contact.allowed.is_none()).map(|contact| {
         let name = name(contact.operator);
         let goes_to = &contact.goes_to;
@@ -290,12 +300,12 @@ const fn mark(mark: Mark) -> char {
 
 fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
     let state = match seat.state {
-        OperatorState::Here => "online ",
-        OperatorState::Slow => "slow   ",
-        OperatorState::NotSigning if seat.waits() => "waits  ",
-        OperatorState::NotSigning => "idle   ",
-        OperatorState::Offline => "offline",
-        OperatorState::Unknown => "unknown",
+        OperatorState::Here => Tone::Good.paint("online "),
+        OperatorState::Slow => Tone::Warning.paint("slow   "),
+        OperatorState::NotSigning if seat.waits() => Tone::Warning.paint("waiting"),
+        OperatorState::NotSigning => Tone::Warning.paint("idle   "),
+        OperatorState::Offline => Tone::Bad.paint("offline"),
+        OperatorState::Unknown => "unknown".to_owned(),
     };
     let mut facts = Vec::new();
     if seat.me {
@@ -461,8 +471,8 @@ mod tests {
         let mut rest = page.as_str();
         for expected in [
             "Warning. 3 of 4 operators online, none to spare.",
-            "Hearth 0.1.0, running for 4 s · hoodi (test network) · slot 65, epoch 2",
-            "Cluster \"four\": one validator, 3 of 4 operators sign",
+            "Hearth 0.1.0, running for 4 s · hoodi (testnet) · slot 65, epoch 2",
+            "Cluster \"four\": one validator, threshold 3 of 4",
             "online   Maya                      this node",
             "clock -240 ms",
             "4  offline  operator 4",

@@ -19,7 +19,7 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     // A release also names its commit.
     let description = env!("HEARTH_VERSION_TEXT");
     if arguments.json {
-        let version = description.split(' ').next();
+        let version = description.split(' ').next_back();
         print_json(&json!({ "version": version, "description": description }));
     } else {
         output::verbatim(format!("hearth {description}"));

@@ -76,7 +76,7 @@ pub enum CombineError {
     /// The keystore passwords are sealed to another computer.
     #[error(
         "the passwords in {} are encrypted for the computer of its operator. Export the folder there first \
-         (hearth export charon)", .0.display()
+         (hearth charon export)", .0.display()
     )]
     Sealed(PathBuf),
     /// There are fewer key shares than the threshold.

@@ -14,7 +14,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use checklist::FriendSeat;
-pub use checklist::{back_up_committee, unfinished_committee};
+pub use checklist::back_up_committee;
+use checklist::unfinished_committee;
 use computer::{Computer, OwnSettings};
 use friend::{Friend, Report};
 pub use friend::{PASSPHRASE, back_up};

@@ -14,6 +14,7 @@ pub const RESTART_MS: u64 = 120_000;
 
 /// Most blocks of committees in an hour that delay a restart. Any account can add validators to a committee.
 const MAX_AWAITED_BLOCKS: usize = 3;
+const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 3_600_000;
 
 /// Times of the blocks of committees that were a reason to wait in the last hour.
@@ -51,8 +52,12 @@ pub fn restart_time(
     local: impl Fn(u64) -> String,
 ) -> Option<RestartTime> {
     let (good, at_ms) = next(view, awaited.update(view))?;
-    let at = local(at_ms);
-    let sentence = if good { text!("restart.now", at) } else { text!("restart.wait", at) };
+    // The sentence has no seconds, and rounding down would name a moment before the duty is over.
+    let sentence = if good {
+        text!("restart.now", at = local(at_ms))
+    } else {
+        text!("restart.wait", at = local(at_ms.div_ceil(MINUTE_MS).saturating_mul(MINUTE_MS)))
+    };
     Some(RestartTime { good, at_ms, sentence })
 }
 
@@ -291,7 +296,8 @@ mod tests {
                 .sentence
         };
         assert_eq!(sentence(3), "Good time to restart: now until +384 s.");
-        assert_eq!(sentence(2), "To miss no duty, restart after +72 s.");
+        // The duty is over after 72 s, and the sentence only has minutes.
+        assert_eq!(sentence(2), "To miss no duty, restart after +120 s.");
     }
 
     #[test]

@@ -9,10 +9,11 @@ use hearth_api::runbook::{StepAction, first_open};
 use hearth_api::view::NodeView;
 
 use crate::commands::status::next_view;
-use crate::words::{moment, now_ms, severity};
+use crate::failure::Coded;
 use crate::node::NodeArguments;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::{moment, now_ms, severity};
 
 /// Shows the steps against the alerts of a kind, or against the most severe alert. In a terminal, it shows them
 /// after each progress until the alerts end.
@@ -26,6 +27,16 @@ pub(crate) async fn fix(node: &NodeArguments, code: Option<&str>) -> anyhow::Res
     }
     if node.json {
         print_json(&alerts);
+    }
+    if let Some(code) = code
+        && alerts.is_empty()
+        && !hearth_status::is_alert_code(code)
+    {
+        let message =
+            format!("'{code}' isn't an alert code. To see the codes of your alerts: hearth alerts --why");
+        return Err(Coded::new("value_refused", message).into());
+    }
+    if node.json {
         return Ok(ExitCode::SUCCESS);
     }
     if alerts.is_empty() {
@@ -55,7 +66,7 @@ pub(crate) async fn fix(node: &NodeArguments, code: Option<&str>) -> anyhow::Res
     }
 }
 
-/// Answer if no such alert is current. The code can also be mistyped.
+/// Answer if no such alert is current.
 fn nothing(code: Option<&str>) -> String {
     let of_code = |code: &str| {
         format!("There is no alert {code} at the moment. The steps against all kinds: hearth alerts handbook")

@@ -22,6 +22,6 @@ pub(crate) fn run(command: Command) -> ExitCode {
         Command::Rules => hearth_monitor::monitoring::rules(),
         Command::Dashboard => hearth_monitor::monitoring::dashboard(),
     };
-    output::line(file.trim_end());
+    output::verbatim(file.trim_end());
     ExitCode::SUCCESS
 }

@@ -91,6 +91,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let client = arguments.node.connect_for_setup().await?;
         let mut store = Store::new(arguments.node.socket_folder(), Some(client));
+        store.prefer_top_cluster();
         store.choose(&arguments.which).await?;
 
         let edit = |(key, value): (&str, Option<String>)| {

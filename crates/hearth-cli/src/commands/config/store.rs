@@ -71,6 +71,13 @@ impl Store {
         &self.home
     }
 
+    /// Chooses the cluster in the data directory itself, if there is one. The earlier command has always meant it.
+    pub(super) fn prefer_top_cluster(&mut self) {
+        if self.clusters.iter().any(|cluster| cluster.target == ConfigTarget::Node) {
+            self.target = ConfigTarget::Node;
+        }
+    }
+
     /// Applies `--cluster`.
     pub(super) async fn choose(&mut self, which: &ClusterArguments) -> Result<(), UiError> {
         let Some(wanted) = &which.cluster else { return Ok(()) };

@@ -234,7 +234,9 @@ mod tests {
     #[test]
     fn reason_for_a_missed_duty_wraps() {
         let failures = [(1, "too few operators took part in the consensus".to_owned())].into();
-        let seen = SlotView { duties: 1, failures, ..SlotView::default() };
+        let mut seen = SlotView::default();
+        seen.duties = 1;
+        seen.failures = failures;
         let row = slot_row(Slot::new(1), &seen, 9, MIN_RESULT_WIDTH);
 
         let mut screen = Buffer::empty(Rect::new(0, 0, 80, 5));

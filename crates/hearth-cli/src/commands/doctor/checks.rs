@@ -4,10 +4,11 @@ use std::process::ExitCode;
 
 use clap::Args;
 use hearth_api::checks::{Check, ChecksReply, ChecksRequest, Grade};
+use hearth_settings::Settings;
 
 use crate::node::{NodeArguments, asking};
 use crate::output::print_json;
-use crate::output;
+use crate::output::{self, Tone};
 
 /// Exit code if a check found a problem that stops the node from working.
 const RED: u8 = 3;
@@ -21,7 +22,18 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
-        let reply = arguments.node.connect().await?.checks(ChecksRequest {}).await?;
+        let connected = arguments.node.connect().await;
+        // A broken settings file is a common reason why a node isn't running.
+        if connected.is_err()
+            && let Err(error) = Settings::load(&arguments.node.folder())
+        {
+            output::stderr_line(format!(
+                "Your node can't start with its settings: {}",
+                output::plain(&error.to_string())
+            ));
+        }
+
+        let reply = connected?.checks(ChecksRequest {}).await?;
         if arguments.node.json {
             print_json(&reply);
         } else {
@@ -38,10 +50,10 @@ fn text(reply: &ChecksReply) -> String {
 
 fn row(check: &Check) -> String {
     let grade = match check.grade {
-        Grade::Good => "good  ",
-        Grade::Unknown => "?     ",
-        Grade::Amber => "better",
-        Grade::Red => "STOP  ",
+        Grade::Good => Tone::Good.paint("good  "),
+        Grade::Unknown => "?     ".to_owned(),
+        Grade::Amber => Tone::Warning.paint("better"),
+        Grade::Red => Tone::Bad.paint("STOP  "),
     };
     let Check { title, found, why, remedy, .. } = check;
     let more = remedy.as_ref().map(|remedy| {

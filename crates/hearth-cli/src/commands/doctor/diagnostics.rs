@@ -14,10 +14,10 @@ use jiff::Zoned;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::given::path;
+use crate::node::{NodeArguments, asking};
 use crate::output;
+use crate::output::print_json;
 use collect::{ReportFile, collect};
 
 /// Options of `hearth doctor report`.
@@ -52,7 +52,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 names.join(", ")
             ));
         } else {
-            files.iter().for_each(|ReportFile { name, text }| output::line(format!("=== {name}\n{text}\n")));
+            files
+                .iter()
+                .for_each(|ReportFile { name, text }| output::verbatim(format!("=== {name}\n{text}\n")));
         }
         Ok(ExitCode::SUCCESS)
     })

@@ -8,9 +8,9 @@ use hearth_types::{Root, Wei};
 
 use super::input;
 use super::input::Assignment;
+use crate::commands::validator::deposit::overrides::SharedOverrides;
 use crate::given::path;
 use crate::node::NodeArguments;
-use crate::commands::validator::deposit::overrides::SharedOverrides;
 use crate::node::which::ClusterArguments;
 use crate::wallet::WalletArguments;
 
@@ -35,7 +35,7 @@ pub(super) enum Command {
 
 /// The way to a member's wallet, which is never a Safe.
 #[derive(Args)]
-pub(super) struct Signing {
+pub(crate) struct Signing {
     /// Use the wallet of your browser, from a one-time page on this computer. Default: print the values
     ///
     /// With BROWSER=none or without a screen, the page's address is only printed.
@@ -50,6 +50,10 @@ pub(super) struct Signing {
 }
 
 impl Signing {
+    pub(crate) fn new(wallet: &WalletArguments, yes: bool) -> Self {
+        Self { browser: wallet.browser, output_file: wallet.output_file.clone(), yes }
+    }
+
     pub(super) fn wallet(&self) -> WalletArguments {
         WalletArguments { browser: self.browser, safe: None, output_file: self.output_file.clone() }
     }
@@ -105,6 +109,7 @@ pub(super) enum WalletCommand {
         signing: Signing,
     },
     /// Propose the next deposit: 1 ETH first, and 31 ETH once that is final.
+    #[command(hide = true)]
     Deposit {
         #[command(flatten)]
         checked: Checked,
@@ -176,7 +181,7 @@ pub(super) enum WalletCommand {
     /// Propose that the Safe exits the validator. This is permanent.
     ///
     /// It needs no key shares, and costs a fee. While the nodes can sign together, use: hearth validator exit
-    #[command(alias = "exit")]
+    #[command(alias = "exit", hide = true)]
     ForceExit(Signing),
     /// Propose to replace the wallet of a member. The new one gets its part.
     ///

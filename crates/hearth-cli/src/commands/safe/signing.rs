@@ -3,7 +3,7 @@
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use hearth_api::client::Client;
 use hearth_api::shared_stake::{
     PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedAssignment, SharedChange, SharedIntent,
@@ -33,6 +33,8 @@ pub(super) async fn run(
     let (action, signing) = action(command, shared)?;
     let wallet = signing.wallet();
     wallet.check()?;
+    ensure!(wallet.browser || !practice::is_practice_chain(shared.chain_id), practice::NEEDS_BROWSER);
+
     let is_payment = action == SharedAction::Pay;
     let request = PrepareSharedRequest {
         overrides: command.overrides(),
@@ -95,9 +97,8 @@ async fn sign(
 ) -> anyhow::Result<()> {
     let hash = prepared.hash;
     let submit = |signature: &str| target.command(&format!("signed {hash} --signature {signature}"));
-    let is_practice = practice::is_practice_chain(message.chain_id);
     if wallet.browser {
-        let signature = if is_practice {
+        let signature = if practice::is_practice_chain(message.chain_id) {
             practice::sign(message)?
         } else {
             in_browser(message).await?.context("your wallet has returned no signature")?
@@ -120,12 +121,6 @@ async fn sign(
         output::print_json(&Unsigned { prepared, typed_data });
     } else {
         output::verbatim(shown);
-    }
-
-    if is_practice {
-        let signature = practice::sign(message)?;
-        output::stderr_line(format!("To give your node that signature:\n  {}", submit(&signature)));
-        return Ok(());
     }
     output::stderr_line(format!(
         "\nNothing is signed so far. Sign this typed data (EIP-712) with {}, and run:\n  {}\n\

@@ -21,8 +21,8 @@ use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
 use crate::data_folder::data_folder;
 use crate::given::path;
 use crate::installation::installation;
-use crate::output;
 use crate::progress::work_in_stages;
+use crate::{invocation, output};
 
 const UNKNOWN_DECRYPTION: &str = "Only the operators know whether they can decrypt their key shares.";
 
@@ -31,10 +31,10 @@ const UNKNOWN_DECRYPTION: &str = "Only the operators know whether they can decry
 pub(super) struct BeaconArguments {
     /// Beacon node that shows the stake and the duties of the validators. Default: those in the settings
     #[arg(long, value_name = "URL")]
-    beacon_node: Vec<String>,
+    pub(super) beacon_node: Vec<String>,
     /// Data folder of a node on this computer, with its settings and clusters. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
-    data_dir: Option<PathBuf>,
+    pub(super) data_dir: Option<PathBuf>,
 }
 
 impl BeaconArguments {
@@ -64,7 +64,7 @@ pub(super) struct ChainArguments {
     ///
     /// The first command reads all events of the network, which takes several minutes. Later ones continue from
     /// there. A command that cannot work without the chain defaults to the execution client of your node.
-    #[arg(long, value_name = "URL")]
+    #[arg(long = "execution-client", alias = "execution-client-rpc-endpoint", value_name = "URL")]
     execution_client_rpc_endpoint: Option<String>,
 }
 
@@ -92,10 +92,10 @@ impl ChainArguments {
     ) -> anyhow::Result<T> {
         const READING: &str = "Reading SSV Network";
         let Settings { execution_client: of_node, ssv: settings, .. } =
-            Settings::load(&data_folder(None)).unwrap_or_default();
+            Settings::load(&data_folder(invocation::data_dir())).unwrap_or_default();
         let execution_client = self.url().or(of_node.as_deref()).context(
             "only the chain shows this, and no execution client is given. Add for example \
-             --execution-client-rpc-endpoint http://127.0.0.1:8545",
+             --execution-client http://127.0.0.1:8545",
         )?;
         let installation = installation();
         let private = settings.network.and_then(|network| settings.network_on(network.chain_id));

@@ -27,7 +27,7 @@ pub(super) struct HandoverArguments {
     /// Beacon nodes that show whether the validators have stopped, such as http://127.0.0.1:5052.
     #[arg(
         long = "beacon-node",
-        visible_alias = "beacon-node-endpoints",
+        alias = "beacon-node-endpoints",
         num_args = 1..,
         value_name = "URL",
         requires = "network"

@@ -13,9 +13,9 @@ use hearth_ssv_owner::directory::{DirectoryFile, DirectoryServer};
 use hearth_types::{SsvNetwork, UnixMillis};
 
 use super::chain::ChainArguments;
+use super::input::known_part;
 use crate::data_folder::data_folder;
 use crate::installation::installation;
-use super::input::known_part;
 use crate::output;
 use crate::progress::work;
 
@@ -43,7 +43,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "ORDER", value_parser = order, conflicts_with_all = ["numbers", "suggest"])]
     sort: Option<SsvOrder>,
     /// Most operators to list from the directory.
-    #[arg(long, value_name = "NUMBER", default_value_t = 20)]
+    #[arg(long, short = 'n', value_name = "NUMBER", default_value_t = 20)]
     limit: usize,
     /// Suggest a committee with 4, 7, 10 or 13 seats. The given operators keep theirs.
     ///

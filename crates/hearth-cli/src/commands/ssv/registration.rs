@@ -20,8 +20,8 @@ use super::chain::ChainArguments;
 use super::operators::show;
 use crate::data_folder::data_folder;
 use crate::given::{path, payee};
-use crate::prompt::agreed;
 use crate::output;
+use crate::prompt::agreed;
 
 /// Addresses of the operators' servers.
 pub(super) type Servers = BTreeMap<OperatorId, ServerUrl>;
@@ -100,10 +100,7 @@ impl RegistrationArguments {
             return Ok(Operators::sorted(operators)?);
         }
 
-        ensure!(
-            self.chain.is_given(),
-            "the keys of operators are on the chain. Add --execution-client-rpc-endpoint"
-        );
+        ensure!(self.chain.is_given(), "the keys of operators are on the chain. Add --execution-client");
         operators.extend(self.chain.look_up(&numbers, &self.owner()?)?.0);
         let operators = Operators::sorted(operators)?;
         let review = self.chain.review(&operators)?;

@@ -63,7 +63,10 @@ fn start_at_boot(service: Service) -> String {
     match service.enable_command() {
         Some(command) => format!("The service takes over this node, with the settings of its file: {command}"),
         None if service == Service::On => text!("check.reboot.moveKey"),
-        None => "Run the node as a service. The page Servers of the manual has the steps.".to_owned(),
+        None => {
+            "Install Hearth's package, which has a service, or have your own service manager start this node."
+                .to_owned()
+        }
     }
 }
 
@@ -109,8 +112,7 @@ fn command(task: &OwnerTask, view: &NodeView, setup: &SetupView) -> Option<Strin
         TaskSubject::BeaconNode => SET_BEACON_NODE.into(),
         TaskSubject::Stopped => "hearth alerts fix".into(),
         TaskSubject::OwnPart => "hearth ssv operator status".into(),
-        // This continues any lobby, also that of an organizer.
-        TaskSubject::Lobby => "hearth cluster join".into(),
+        TaskSubject::Lobby => "hearth cluster continue".into(),
         TaskSubject::Disclosure => for_cluster("hearth config privacy"),
         // Their texts say all.
         TaskSubject::Pause
@@ -192,7 +194,7 @@ mod tests {
         }
         for command in commands {
             let parsed =
-                <crate::Cli as clap::Parser>::try_parse_from(command.split(' ').chain(["--data-dir", "d"]));
+                crate::commands::tree().try_get_matches_from(command.split(' ').chain(["--data-dir", "d"]));
             assert!(parsed.is_ok() && !command.starts_with("hearth run"), "{command}");
         }
     }

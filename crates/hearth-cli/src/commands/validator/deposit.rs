@@ -2,6 +2,7 @@
 
 pub(crate) mod overrides;
 pub(crate) mod payer;
+mod send;
 pub(crate) mod start;
 mod state;
 
@@ -13,6 +14,7 @@ use clap::{Args, Subcommand};
 use hearth_api::alerts::AlertKind;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
+use hearth_api::committee::CommitteeRequest;
 use hearth_api::deposit::{
     AnnounceDepositRequest, ConfirmOperatorRequest, DepositCheck, DepositFile, DepositProgress, DepositReply,
     DepositRequest, DepositStep, FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
@@ -24,15 +26,16 @@ use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey, Wei};
 use overrides::ForkOverride;
 use serde_json::{Value, json};
-use start::StartArguments;
+use start::{StartArguments, planned_committee};
 use state::{fetched, obstacles, own, signed, step, text};
 
+use crate::commands::cluster::committee;
 use crate::node::which::ClusterArguments;
-use crate::words::now_ms;
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::now_ms;
 
 /// Options of `hearth validator deposit`.
 #[derive(Args)]
@@ -50,8 +53,17 @@ pub(crate) struct Arguments {
 /// Subcommands of `hearth validator deposit`. Without one, the command shows the state and the next step.
 #[derive(Subcommand)]
 enum Command {
-    /// Check the next deposit, show its file for the launchpad, and tell the other operators.
-    Start(StartArguments),
+    /// Check the next deposit, and hand it to your wallet.
+    ///
+    /// Run it once for each validator, and again for the second step. For a shared stake, it proposes the deposit to
+    /// the members of the Safe.
+    #[command(after_help = "Example:\n  hearth validator deposit send --browser")]
+    Send(Box<send::SendArguments>),
+    /// Check the next deposit, and get its file for the staking launchpad.
+    ///
+    /// The other operators see that you're making this deposit.
+    #[command(alias = "start")]
+    File(StartArguments),
     #[command(flatten)]
     Other(ClusterCommand),
 }
@@ -82,7 +94,7 @@ enum ClusterCommand {
         /// Amount for each validator in ETH.
         #[arg(
             long = "amount",
-            visible_alias = "deposit-amounts",
+            alias = "deposit-amounts",
             num_args = 1..,
             value_name = "ETH",
             default_value = "32"
@@ -91,7 +103,7 @@ enum ClusterCommand {
         /// Public keys of validators. Default: all of the cluster
         #[arg(
             long = "validator",
-            visible_alias = "validator-public-keys",
+            alias = "validator-public-keys",
             num_args = 1..,
             value_delimiter = ',',
             value_name = "KEY"
@@ -118,13 +130,26 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
         let command = match &arguments.command {
-            Some(Command::Start(options)) => {
+            Some(Command::Send(options)) => {
+                return send::run(options, &mut node, &arguments.node, &arguments.which).await;
+            }
+            Some(Command::File(options)) => {
                 start::run(options, &mut node, &arguments.node, &arguments.which).await?;
                 return Ok(ExitCode::SUCCESS);
             }
             Some(Command::Other(command)) => Some(command),
             None => None,
         };
+        if command.is_none()
+            && !arguments.node.json
+            && planned_committee(&mut node, &arguments.which).await?.is_some()
+        {
+            output::line(
+                "This validator has professional operators, so the deposit is a step of their checklist.\n",
+            );
+            committee::show(&node.committee(CommitteeRequest::Show).await?, &arguments.node);
+            return Ok(ExitCode::SUCCESS);
+        }
 
         warn_of_upgrade(&mut node).await?;
         let (answer, text) = perform(command, arguments, &mut node).await?;

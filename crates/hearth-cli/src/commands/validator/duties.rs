@@ -10,10 +10,10 @@ use hearth_api::view::ClusterView;
 use hearth_types::{DutyKind, ValidatorIndex};
 
 use crate::node::which::{ClusterArguments, shown_number};
-use crate::words::{duty, moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::{duty, moment, now_ms};
 
 const DEFAULT_LIMIT: u32 = 20;
 
@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "INDEX")]
     validator: Option<u64>,
     /// Number of duties to show, newest first, at most 500.
-    #[arg(long, default_value_t = DEFAULT_LIMIT, value_name = "NUMBER")]
+    #[arg(long, short = 'n', default_value_t = DEFAULT_LIMIT, value_name = "NUMBER")]
     limit: u32,
 }
 

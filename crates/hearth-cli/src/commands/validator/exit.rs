@@ -1,4 +1,4 @@
-//! `hearth validator exit`.
+//! The voluntary exit of a cluster's validators, which each operator signs with its key share.
 
 use std::process::ExitCode;
 
@@ -6,70 +6,78 @@ use anyhow::bail;
 use clap::Args;
 use hearth_api::cluster::{ClusterReply, ClusterRequest, ValidatorDetail, ValidatorStage};
 use hearth_api::exit::{ExitDetail, ExitReply, ExitRequest, ExitStage};
+use hearth_types::ClusterId;
 
+use super::lookup::is_named;
 use crate::node::which::ClusterArguments;
-use crate::words::{moment, now_ms};
 use crate::node::{Labels, NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::{moment, now_ms};
 
 /// Options of `hearth validator exit`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Validators to exit: index on the chain, beginning of the public key, or all.
+    /// Validators to exit, by index or the start of the public key, or all. Default: show the state of their exits
     #[arg(value_name = "VALIDATOR")]
-    validators: Vec<String>,
+    pub(super) validators: Vec<String>,
     /// Do not ask for confirmation.
     #[arg(long, requires = "validators")]
-    yes: bool,
+    pub(super) yes: bool,
     #[command(flatten)]
-    node: NodeArguments,
+    pub(super) node: NodeArguments,
     #[command(flatten)]
-    which: ClusterArguments,
+    pub(super) which: ClusterArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    asking(async {
-        let mut node = arguments.node.connect().await?;
-        let cluster = arguments.which.of(&mut node).await?;
-        let facts = node.cluster(ClusterRequest { cluster }).await?;
-        if arguments.validators.is_empty() {
-            if arguments.node.json {
-                print_json(&facts.validators);
-            } else {
-                output::line(table(&facts, &arguments.node.labels()));
-            }
-            return Ok(ExitCode::SUCCESS);
-        }
-        let chosen = choose(&facts.validators, &arguments.validators)?;
-        let request = |nonce| ExitRequest {
-            cluster: Some(facts.cluster),
-            validators: chosen.iter().map(|validator| validator.pubkey).collect(),
-            nonce,
-        };
-        let ExitReply { nonce, .. } = node.exit(request(None)).await?;
-        if !arguments.node.json {
-            output::line(consequences(&facts, &chosen));
-        }
-        let phrase = match chosen.as_slice() {
-            [one] => format!("exit {}", called(one)),
-            several => format!("exit {} validators", several.len()),
-        };
-        if !arguments.yes && !agreed(&format!("Exit permanently? Type {phrase} to continue:"), &phrase) {
-            output::stderr_line("No exit was signed.");
-            return Ok(ExitCode::FAILURE);
-        }
-        let reply = node.exit(request(nonce)).await?;
+    asking(sign_in_cluster(arguments, None))
+}
+
+/// `found` is the cluster that has the validators, if the caller has looked it up.
+pub(super) async fn sign_in_cluster(
+    arguments: &Arguments,
+    found: Option<ClusterId>,
+) -> anyhow::Result<ExitCode> {
+    let mut node = arguments.node.connect().await?;
+    let cluster = if found.is_some() { found } else { arguments.which.of(&mut node).await? };
+    let facts = node.cluster(ClusterRequest { cluster }).await?;
+    if arguments.validators.is_empty() {
         if arguments.node.json {
-            print_json(&reply);
+            print_json(&facts.validators);
         } else {
-            output::line(
-                "Signed the exit and sent it to the other operators. `hearth validator exit` shows its state. Keep this node running.",
-            );
+            output::line(table(&facts, &arguments.node.labels()));
         }
-        Ok(ExitCode::SUCCESS)
-    })
+        return Ok(ExitCode::SUCCESS);
+    }
+    let chosen = choose(&facts.validators, &arguments.validators)?;
+    let request = |nonce| ExitRequest {
+        cluster: Some(facts.cluster),
+        validators: chosen.iter().map(|validator| validator.pubkey).collect(),
+        nonce,
+    };
+    let ExitReply { nonce, .. } = node.exit(request(None)).await?;
+    if !arguments.node.json {
+        output::line(consequences(&facts, &chosen));
+    }
+    let phrase = match chosen.as_slice() {
+        [one] => format!("exit {}", called(one)),
+        several => format!("exit {} validators", several.len()),
+    };
+    if !arguments.yes && !agreed(&format!("Exit permanently? Type {phrase} to continue:"), &phrase) {
+        output::stderr_line("No exit was signed.");
+        return Ok(ExitCode::FAILURE);
+    }
+    let reply = node.exit(request(nonce)).await?;
+    if arguments.node.json {
+        print_json(&reply);
+    } else {
+        output::line(
+            "Signed the exit and sent it to the other operators. `hearth validator exit` shows its state. Keep this node running.",
+        );
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Name of a validator: its index, or the beginning of its key if it has none.
@@ -90,16 +98,13 @@ fn choose(all: &[ValidatorDetail], wanted: &[String]) -> anyhow::Result<Vec<Vali
     }
     let mut chosen: Vec<ValidatorDetail> = Vec::new();
     for wanted in wanted {
-        let key = wanted.to_lowercase();
-        let fits = |validator: &&ValidatorDetail| {
-            let begins = key.len() > 4 && validator.pubkey.to_string().starts_with(&key);
-            validator.index.is_some_and(|index| index.to_string() == *wanted) || begins
-        };
-        match all.iter().filter(fits).collect::<Vec<_>>().as_slice() {
+        match all.iter().filter(|validator| is_named(validator, wanted)).collect::<Vec<_>>().as_slice() {
             [one] if !is_deposited(one) => bail!("validator {wanted} is not on the chain, so it cannot exit"),
             [one] if chosen.contains(one) => {}
             [one] => chosen.push((*one).clone()),
-            [] => bail!("this cluster has no validator {wanted}; `hearth validator exit` lists its validators"),
+            [] => {
+                bail!("this cluster has no validator {wanted}. To list its validators: hearth validator exit")
+            }
             _ => bail!("several validators of this cluster begin with {wanted}: enter more of the key"),
         }
     }

@@ -12,8 +12,8 @@ use hearth_types::Approved;
 use crate::data_folder::data_folder;
 use crate::given::path;
 use crate::installation::installation;
-use crate::prompt::agreed;
 use crate::output;
+use crate::prompt::agreed;
 use crate::verify_options::VerifyArguments;
 
 /// Subcommands of `hearth validator exit-by-file`.
@@ -28,7 +28,7 @@ pub(crate) enum Command {
         #[arg(value_name = "VALIDATOR", required = true)]
         validators: Vec<String>,
         /// New file, such as maya-exit.json.
-        #[arg(long, value_name = "FILE", value_parser = path())]
+        #[arg(long = "output-file", alias = "output", value_name = "FILE", value_parser = path())]
         output: PathBuf,
         /// Do not ask for confirmation.
         #[arg(long)]

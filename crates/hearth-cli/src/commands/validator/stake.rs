@@ -1,4 +1,4 @@
-//! `hearth validator transactions`.
+//! Transactions that change a validator's stake, such as `hearth validator top-up`.
 
 pub(crate) mod address;
 pub(crate) mod text;
@@ -19,125 +19,134 @@ use super::deposit::gwei;
 use super::deposit::payer::PayerArguments;
 use super::deposit::start::NextArguments;
 use crate::node::which::ClusterArguments;
-use crate::words::now_ms;
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 use crate::wallet::{WalletArguments, exit_code};
+use crate::words::now_ms;
 
-/// Options of `hearth validator transactions`.
+/// Options of `hearth stake`, the name of all these commands in version 0.1.0.
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Index or public key of any validator. Default: list the transactions that the node follows
+    /// Index or public key of any validator. Default: list the transactions that your node is following
     validator: Option<String>,
     #[command(flatten)]
     node: NodeArguments,
 }
 
-#[derive(Args)]
-struct Signing {
-    #[command(flatten)]
-    wallet: WalletArguments,
-    /// Do not ask for a confirmation.
-    #[arg(long)]
-    yes: bool,
-}
-
-#[derive(Args)]
-struct Subject {
-    /// Index or public key of the validator.
-    validator: String,
-}
-
 #[derive(Subcommand)]
-enum Command {
-    /// Make the next deposit of the cluster's plan, for one validator.
-    ///
-    /// It has the conditions that hearth validator deposit shows. Run it again for each validator, and for the second step.
+pub(super) enum Command {
     Deposit {
         #[command(flatten)]
-        next: NextArguments,
+        deposit: Deposit,
         #[command(flatten)]
         which: ClusterArguments,
-        #[command(flatten)]
-        signing: Signing,
     },
-    /// Add stake to a validator.
-    Add {
-        #[command(flatten)]
-        subject: Subject,
-        /// Amount in ETH, at least 1.
-        #[arg(value_parser = gwei)]
-        amount: Gwei,
-        #[command(flatten)]
-        payer: PayerArguments,
-        #[command(flatten)]
-        signing: Signing,
-    },
-    /// Let the rewards of a validator compound. This is permanent.
-    Compound {
-        #[command(flatten)]
-        subject: Subject,
-        #[command(flatten)]
-        signing: Signing,
-    },
-    /// Withdraw stake above 32 ETH from a validator whose rewards compound.
-    Withdraw {
-        #[command(flatten)]
-        subject: Subject,
-        /// Amount in ETH, such as 1.5.
-        #[arg(value_parser = gwei)]
-        amount: Gwei,
-        #[command(flatten)]
-        signing: Signing,
-    },
-    /// Exit a validator with the wallet of its withdrawal address. This is permanent.
-    ///
-    /// It needs neither key shares nor the other operators. With the public key and --network, it also works without
-    /// a node.
-    ForceExit {
-        #[command(flatten)]
-        subject: Subject,
-        /// Network of the validator, such as mainnet or hoodi. Only used if no node runs.
-        #[arg(long, value_name = "NAME", value_parser = chain_id)]
-        network: Option<u64>,
-        #[command(flatten)]
-        signing: Signing,
-    },
-    /// Move the stake of a validator into one of your cluster. This ends the first one.
-    ///
-    /// Both need the same withdrawal address. The rewards of the target must compound.
-    Move {
-        /// Index or public key of the validator that ends.
-        source: String,
-        /// Index or public key of the validator that gets the stake.
-        target: String,
-        #[command(flatten)]
-        signing: Signing,
-    },
-    /// Show who can take the stake of a withdrawal address.
-    ///
-    /// The node asks the execution client of its settings.
-    Address {
-        /// Any address, such as that of a wallet or a Safe.
-        address: String,
-        /// Its network, such as mainnet or hoodi. Default: that of the node
-        #[arg(long, value_name = "NAME")]
-        network: Option<String>,
-    },
-    /// Print all that a forced exit needs, to keep it for emergencies.
+    Add(TopUp),
+    Compound(Compound),
+    Withdraw(Withdraw),
+    ForceExit(ForceExit),
+    Move(Consolidate),
+    Address(Address),
     Sheet(Subject),
-    /// Tell the node that a transaction was not sent and never will be, so that it allows another one.
-    Cancel {
-        /// Its number, from: hearth validator transactions
-        number: u32,
-        /// Do not ask for a confirmation.
-        #[arg(long)]
-        yes: bool,
-    },
+    Cancel(Cancel),
+}
+
+#[derive(Args)]
+pub(crate) struct Signing {
+    #[command(flatten)]
+    pub(super) wallet: WalletArguments,
+    /// Don't ask for confirmation.
+    #[arg(long)]
+    pub(super) yes: bool,
+}
+
+#[derive(Args)]
+pub(crate) struct Subject {
+    /// Index or public key of the validator.
+    pub(super) validator: String,
+}
+
+#[derive(Args)]
+pub(crate) struct Deposit {
+    #[command(flatten)]
+    pub(super) next: NextArguments,
+    #[command(flatten)]
+    pub(super) signing: Signing,
+}
+
+#[derive(Args)]
+pub(crate) struct TopUp {
+    #[command(flatten)]
+    subject: Subject,
+    /// Amount in ETH, at least 1.
+    #[arg(value_parser = gwei)]
+    amount: Gwei,
+    #[command(flatten)]
+    payer: PayerArguments,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+#[derive(Args)]
+pub(crate) struct Compound {
+    #[command(flatten)]
+    subject: Subject,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+#[derive(Args)]
+pub(crate) struct Withdraw {
+    #[command(flatten)]
+    subject: Subject,
+    /// Amount in ETH, such as 1.5.
+    #[arg(value_parser = gwei)]
+    amount: Gwei,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+#[derive(Args)]
+pub(crate) struct ForceExit {
+    #[command(flatten)]
+    pub(super) subject: Subject,
+    /// Network of the validator, such as mainnet or hoodi. Only used if your node isn't running.
+    #[arg(long, value_name = "NAME", value_parser = chain_id)]
+    network: Option<u64>,
+    #[command(flatten)]
+    pub(super) signing: Signing,
+}
+
+#[derive(Args)]
+pub(crate) struct Consolidate {
+    /// Index or public key of the validator that ends.
+    source: String,
+    /// Index or public key of the validator that gets the stake.
+    target: String,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+#[derive(Args)]
+pub(crate) struct Address {
+    /// Any address, such as that of a wallet or a Safe.
+    address: String,
+    /// Its network, such as mainnet or hoodi. Default: your node's network
+    #[arg(long, value_name = "NAME")]
+    network: Option<String>,
+}
+
+#[derive(Args)]
+pub(crate) struct Cancel {
+    /// Its number, from: hearth validator transactions
+    number: u32,
+    /// Don't ask for confirmation.
+    #[arg(long)]
+    yes: bool,
 }
 
 fn chain_id(name: &str) -> anyhow::Result<u64> {
@@ -146,64 +155,83 @@ fn chain_id(name: &str) -> anyhow::Result<u64> {
 }
 
 pub(crate) fn run(Arguments { command, validator, node }: &Arguments) -> anyhow::Result<ExitCode> {
+    match command {
+        Some(command) => perform(command, node),
+        None => show(validator.as_deref(), node),
+    }
+}
+
+pub(super) fn perform(command: &Command, node: &NodeArguments) -> anyhow::Result<ExitCode> {
     let order = PrepareStakeRequest::new;
     asking(async {
         let mut client = match (node.connect().await, command) {
-            (Err(error), Some(Command::ForceExit { subject, network, signing }))
+            (Err(error), Command::ForceExit(ForceExit { subject, network, signing }))
                 if error.code == ErrorCode::NotRunning =>
             {
                 return exit_alone(&subject.validator, *network, signing).await;
             }
             (connected, _) => connected?,
         };
+
         let (request, signing) = match command {
-            None => return show(&mut client, validator.as_deref(), node).await,
-            Some(Command::Sheet(Subject { validator })) => {
-                output::line(
-                    client
-                        .stake(StakeRequest { validator: validator.clone() })
-                        .await?
-                        .emergency_sheet
-                        .trim_end(),
-                );
+            Command::Sheet(Subject { validator }) => {
+                let stake = client.stake(StakeRequest { validator: validator.clone() }).await?;
+                output::verbatim(stake.emergency_sheet.trim_end());
                 return Ok(ExitCode::SUCCESS);
             }
-            Some(Command::Address { address, network }) => {
+            Command::Address(Address { address, network }) => {
                 let request = StakeAddressRequest { address: address.clone(), network: network.clone() };
                 return address::show(&mut client, request, node.json).await;
             }
-            Some(Command::Cancel { number, yes }) => return cancel(&mut client, *number, *yes).await,
-            Some(Command::Deposit { next, which, signing }) => {
-                let request = next.request(&mut client, which, None).await?;
-                let proof = Some(next.payer.proof(signing.wallet.browser, signing.yes)?);
+            Command::Cancel(Cancel { number, yes }) => return cancel(&mut client, *number, *yes).await,
+            Command::Deposit { deposit: arguments, which } => {
+                return deposit(&mut client, arguments, node, which).await;
+            }
+            Command::Add(TopUp { subject, amount, payer, signing }) => {
+                let proof = Some(payer.proof(signing.wallet.browser, signing.yes)?);
+                let request = order(StakeKind::Add, &subject.validator, Some(*amount));
                 (PrepareStakeRequest { proof, ..request }, signing)
             }
-            Some(Command::Add { subject, amount, payer, signing }) => {
-                let proof = Some(payer.proof(signing.wallet.browser, signing.yes)?);
-                (
-                    PrepareStakeRequest { proof, ..order(StakeKind::Add, &subject.validator, Some(*amount)) },
-                    signing,
-                )
-            }
-            Some(Command::Compound { subject, signing }) => {
+            Command::Compound(Compound { subject, signing }) => {
                 (order(StakeKind::Compound, &subject.validator, None), signing)
             }
-            Some(Command::Withdraw { subject, amount, signing }) => {
+            Command::Withdraw(Withdraw { subject, amount, signing }) => {
                 (order(StakeKind::Withdraw, &subject.validator, Some(*amount)), signing)
             }
-            Some(Command::ForceExit { subject, signing, .. }) => {
+            Command::ForceExit(ForceExit { subject, signing, .. }) => {
                 (order(StakeKind::ForceExit, &subject.validator, None), signing)
             }
-            Some(Command::Move { source, target, signing }) => (
-                PrepareStakeRequest { target: Some(target.clone()), ..order(StakeKind::Move, source, None) },
-                signing,
-            ),
+            Command::Move(Consolidate { source, target, signing }) => {
+                let request = order(StakeKind::Move, source, None);
+                (PrepareStakeRequest { target: Some(target.clone()), ..request }, signing)
+            }
         };
         send(&mut client, request, signing, node).await
     })
 }
 
-async fn show(client: &mut Client, validator: Option<&str>, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+/// Prepares the next deposit of a cluster or a committee, and hands it to the wallet.
+pub(super) async fn deposit(
+    client: &mut Client,
+    Deposit { next, signing }: &Deposit,
+    node: &NodeArguments,
+    which: &ClusterArguments,
+) -> anyhow::Result<ExitCode> {
+    let request = next.request(client, which, None).await?;
+    let proof = Some(next.payer.proof(signing.wallet.browser, signing.yes)?);
+    send(client, PrepareStakeRequest { proof, ..request }, signing, node).await
+}
+
+/// Shows a validator's stake, or else all transactions that the node is following.
+pub(super) fn show(validator: Option<&str>, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    asking(async { print_stake(&mut node.connect().await?, validator, node).await })
+}
+
+async fn print_stake(
+    client: &mut Client,
+    validator: Option<&str>,
+    node: &NodeArguments,
+) -> anyhow::Result<ExitCode> {
     let stake = match validator {
         Some(validator) => Some(client.stake(StakeRequest { validator: validator.to_owned() }).await?),
         None => None,

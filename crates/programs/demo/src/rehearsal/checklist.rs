@@ -16,7 +16,7 @@ use super::wallets::call_of;
 use crate::committee::WITH_RULES;
 
 /// Plan of a node that has not reached its first duty.
-pub async fn unfinished_committee(node: &mut Client) -> Result<Option<Committee>, UiError> {
+pub(super) async fn unfinished_committee(node: &mut Client) -> Result<Option<Committee>, UiError> {
     Ok(node.committee(CommitteeRequest::Show).await?.committee.filter(|committee| !committee.finished))
 }
 

@@ -11,7 +11,7 @@ use crate::output;
 use crate::progress::work;
 
 const FAILED: &str = "cannot look for copied key shares in SSV Network. Try again, or leave out \
-                      --execution-client-rpc-endpoint to split without this check";
+                      --execution-client to split without this check";
 
 /// Copies on the chain of a new cluster. The command reads all of them, because it gives up the network before it
 /// opens a key.
@@ -31,10 +31,7 @@ impl CopyCheck {
         };
         let Some(network) = genesis.and_then(ssv_network) else { return Ok(Self::complete(Copies::default())) };
         let Some(execution_client) = execution_client else {
-            return Ok(Self::from_earlier_scans(
-                &network,
-                "--execution-client-rpc-endpoint is not given".to_owned(),
-            ));
+            return Ok(Self::from_earlier_scans(&network, "--execution-client is not given".to_owned()));
         };
 
         let source = ChainSource { execution_client, installation: &installation(), private: None };

@@ -15,6 +15,7 @@ use crate::output::argument;
 
 /// Members of the suggested shared stake, who pay 8 ETH each.
 const MEMBERS: usize = 4;
+const OTHER_KINDS: &str = "Or type shared here to share a stake, or professionals to hire SSV operators.";
 
 pub(super) struct Guide {
     /// The options that select the practice node.
@@ -39,7 +40,7 @@ impl Guide {
     pub(super) fn describe(&self, step: &Step) -> String {
         const DEPOSIT: &str = "validator deposit send --browser";
         match step {
-            Step::Plan => self.plans(),
+            Step::Plan => format!("{}\n\n{OTHER_KINDS}", self.plan(RunKind::Friends)),
             Step::Invite => "Your node has open invitations. To send them, type here: invite".to_owned(),
             Step::BackUp(_) => {
                 self.suggest("Next, back up your key share", &format!("backup create {}", self.new_backup()))
@@ -57,6 +58,10 @@ impl Guide {
                 &format!("{DEPOSIT} --keyshares {}", argument(Path::new(keyshares))),
             ),
             Step::Explore { validator, kind } => self.things_to_try(*validator, *kind),
+            Step::Replace(seat) => self.suggest(
+                "To give the lost operator's seat to someone new",
+                &format!("cluster replace-operator {seat} --name Sam"),
+            ),
             Step::Restore(backup) => self.restore(backup.as_deref()),
             Step::Finish => format!(
                 "{}\n\nWhen you're done, press Ctrl-C here to delete the practice run.",
@@ -94,28 +99,29 @@ impl Guide {
         .join("\n\n")
     }
 
-    fn plans(&self) -> String {
+    /// The first command of a practice run.
+    pub(super) fn plan(&self, kind: RunKind) -> String {
         let wallet = &self.own_wallet;
         let options = "--network practice --name Sam";
-        let members: String =
-            self.member_wallets.iter().map(|member| format!(" --member {member}=8")).collect();
-        [
-            self.suggest(
+        match kind {
+            RunKind::Friends => self.suggest(
                 "To start with three friends and your own stake",
                 &format!("cluster create family {options} --compounding --withdrawal-address {wallet}"),
             ),
-            self.suggest(
-                "Or share the stake with them through a Safe",
-                &format!("cluster create family {options}{members} --wallet {wallet}"),
-            ),
-            self.suggest(
-                "Or start with one friend and two professional operators",
+            RunKind::SharedStake => {
+                let members = self.member_wallets.iter().map(|member| format!(" --member {member}=8"));
+                self.suggest(
+                    "To share a stake with three friends through a Safe",
+                    &format!("cluster create family {options}{} --wallet {wallet}", String::from_iter(members)),
+                )
+            }
+            RunKind::Professionals => self.suggest(
+                "To start with one friend and two professional operators",
                 &format!(
                     "cluster plan me friend professional professional {options} --withdrawal-address {wallet}"
                 ),
             ),
-        ]
-        .join("\n\n")
+        }
     }
 
     fn safe_step(&self, kind: SharedKind) -> String {
@@ -205,10 +211,10 @@ mod tests {
         };
         let guide = Guide::new(&state, Path::new("run/state"));
 
-        for step in all_steps() {
-            let text = guide.describe(&step);
+        let plans = [RunKind::SharedStake, RunKind::Professionals].map(|kind| guide.plan(kind));
+        for text in all_steps().iter().map(|step| guide.describe(step)).chain(plans) {
             let (commands, prose): (Vec<_>, Vec<_>) = text.lines().partition(|line| line.starts_with("  "));
-            assert!(!commands.is_empty(), "{step:?}");
+            assert!(!commands.is_empty(), "{text}");
             assert!(prose.iter().all(|line| line.len() <= 80 && !line.contains("export")), "{text}");
             for command in commands {
                 assert!(command.ends_with(" --data-dir run/node --state-dir run/state"), "{command}");
@@ -230,6 +236,7 @@ mod tests {
             Step::Explore { validator, kind: RunKind::Friends },
             Step::Explore { validator, kind: RunKind::SharedStake },
             Step::Explore { validator, kind: RunKind::Professionals },
+            Step::Replace(2),
             Step::Restore(None),
             Step::Restore(Some("sam.hearthbackup".into())),
             Step::Finish,

@@ -1,16 +1,19 @@
 //! The user's next step in a practice run, according to their node.
 
+use std::path::Path;
+
 use hearth_api::client::Client;
-use hearth_api::commands::{ClusterRequest, FormingRequest, KeysRequest, StatusRequest};
+use hearth_api::commands::{ClusterRequest, CommitteeRequest, FormingRequest, KeysRequest, StatusRequest};
 use hearth_api::committee::{Committee, CommitteeAction};
 use hearth_api::deposit::DepositStep;
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::forming::FormingStage;
+use hearth_api::rehearsal::{PracticeOperatorState, RehearsalState};
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_api::shared_stake::SharedKind;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
-use hearth_demo::rehearsal::unfinished_committee;
+use hearth_home::folder::cluster_folders;
 use hearth_status::MemberTurn;
 use hearth_types::{ClusterId, Root, ValidatorIndex};
 
@@ -35,6 +38,8 @@ pub(super) enum Step {
         validator: ValidatorIndex,
         kind: RunKind,
     },
+    /// Give the seat with this number to someone else, because its operator is lost.
+    Replace(u8),
     /// Restore a backup, whose path may be known.
     Restore(Option<String>),
     Finish,
@@ -49,24 +54,31 @@ pub(super) enum RunKind {
 
 impl Step {
     /// `None` while the user can only wait, or follow a command that is still running.
-    pub(super) async fn read(node: &mut Client) -> Result<Option<Self>, UiError> {
-        if let Some(committee) = unfinished_committee(node).await? {
+    pub(super) async fn read(node: &mut Client, state: &RehearsalState) -> Result<Option<Self>, UiError> {
+        let committee = node.committee(CommitteeRequest::Show).await?.committee;
+        let has_committee = committee.is_some();
+        if let Some(committee) = committee.filter(|committee| !committee.finished) {
             return Ok(committee_step(committee));
         }
 
         let forming = node.forming(FormingRequest::default()).await?.forming;
         let forming = forming.filter(|forming| forming.stage != FormingStage::Refused);
-        if forming.as_ref().is_some_and(|forming| forming.formed.is_none()) {
-            return Ok(None);
+        let view = node.status(StatusRequest {}).await?;
+        if let Some(forming) = forming {
+            let has_opened =
+                forming.formed.is_some_and(|new| view.clusters.iter().any(|it| it.id == new.cluster));
+            if !has_opened {
+                return Ok(None);
+            }
         }
 
-        let view = node.status(StatusRequest {}).await?;
-        match view.clusters.last() {
-            Some(cluster) => cluster_step(node, &view, cluster).await,
-            // The node is still opening its new cluster.
-            None if forming.is_some() => Ok(None),
-            None => Ok(Some(Self::Plan)),
+        if let Some(cluster) = view.clusters.last() {
+            return cluster_step(node, &view, cluster, state).await;
         }
+
+        // A node responds before it has opened its clusters.
+        let has_keys = cluster_folders(Path::new(&state.folder)).is_ok_and(|folders| !folders.is_empty());
+        Ok(if has_keys || has_committee { None } else { Some(Self::Plan) })
     }
 }
 
@@ -83,6 +95,7 @@ async fn cluster_step(
     node: &mut Client,
     view: &NodeView,
     cluster: &ClusterView,
+    state: &RehearsalState,
 ) -> Result<Option<Step>, UiError> {
     let id = Some(cluster.id);
     let needs_backup = cluster.has(Feature::KeyShares) && cluster.stage != ClusterStage::Exited;
@@ -97,6 +110,10 @@ async fn cluster_step(
         ClusterStage::Unknown | ClusterStage::Queued => Ok(None),
         ClusterStage::Exited => Ok(Some(Step::Finish)),
         ClusterStage::Active => {
+            if let Some(seat) = lost_seat(cluster, state) {
+                return Ok(Some(Step::Replace(seat)));
+            }
+
             let validators = node.cluster(ClusterRequest { cluster: id }).await?.validators;
             let staying = validators.iter().filter(|validator| validator.exit_ms.is_none());
             let validator = staying.filter_map(|validator| validator.index).min();
@@ -104,6 +121,21 @@ async fn cluster_step(
             Ok(validator.map(|validator| Step::Explore { validator, kind }))
         }
     }
+}
+
+/// The practice wallet can't sign for a change of a committee's operators.
+fn lost_seat(cluster: &ClusterView, state: &RehearsalState) -> Option<u8> {
+    if cluster.is_committee {
+        return None;
+    }
+
+    let is_lost = |name: String| {
+        state
+            .operators
+            .iter()
+            .any(|operator| operator.name == name && operator.state == PracticeOperatorState::Lost)
+    };
+    cluster.seats.iter().find(|seat| !seat.me && is_lost(seat.called())).map(|seat| seat.number)
 }
 
 const fn run_kind(cluster: &ClusterView) -> RunKind {

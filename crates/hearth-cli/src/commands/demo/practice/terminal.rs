@@ -10,7 +10,7 @@ use hearth_api::rehearsal::{
 use hearth_demo::rehearsal::Rehearsal;
 
 use super::guide::Guide;
-use super::step::Step;
+use super::step::{RunKind, Step};
 use crate::output;
 
 const INTRODUCTION: &str = "\
@@ -19,7 +19,9 @@ This is a practice run on a simulated chain. No real ETH is involved.
 Your practice node is running. Paste the commands shown here into a second
 terminal. They're the real commands, with two additions: --data-dir and
 --state-dir keep them away from your real node. With --browser, a simulated
-practice wallet takes the place of your browser's wallet.";
+practice wallet takes the place of your browser's wallet.
+
+Type help here for things to try. Ctrl-C ends the practice run and deletes it.";
 
 const HELP: &str = "\
 Type here to play the rest of the world:
@@ -27,7 +29,11 @@ Type here to play the rest of the world:
   stop N, start N   cut the power of operator N, or start it again (you are 1)
   lose N            lose that operator for good
   lose computer     lose your own computer, and get an empty one
-  next              show your next command again
+Or get a command for your second terminal:
+  next              your next step
+  friends           start with friends and your own stake
+  shared            start with a stake that you share through a Safe
+  professionals     start with a friend and two professional operators
 Ctrl-C ends the practice run and deletes it.";
 
 /// A line that the user has typed.
@@ -36,6 +42,7 @@ enum Input {
     /// Something that happens outside the user's node.
     Event(RehearsalCommand),
     Next,
+    Plan(RunKind),
     /// A word that once took this step, and now shows its real command.
     Former(Former),
     Unknown,
@@ -62,7 +69,7 @@ pub(super) struct Terminal {
 
 impl Terminal {
     pub(super) fn open(guide: Guide) -> Self {
-        output::verbatim(format!("{INTRODUCTION}\n\n{HELP}\n"));
+        output::verbatim(format!("{INTRODUCTION}\n"));
         Self { guide, shown_step: None, backup: None, has_lost_cluster: false }
     }
 
@@ -73,9 +80,10 @@ impl Terminal {
         before: Option<&RehearsalState>,
         state: &RehearsalState,
     ) {
-        for operator in &state.operators {
-            if before.is_none_or(|before| !before.operators.contains(operator)) {
-                output::line(format!("{} ({}) {}", operator.name, operator.id, condition(operator)));
+        let known = Vec::from_iter(before.iter().flat_map(|before| &before.operators).map(describe_operator));
+        for line in state.operators.iter().map(describe_operator) {
+            if !known.contains(&line) {
+                output::line(line);
             }
         }
 
@@ -96,6 +104,7 @@ impl Terminal {
                 let step = self.next_step(rehearsal, &state).await;
                 step.map_or_else(|| self.guide.waiting(), |step| self.guide.describe(&step))
             }
+            Input::Plan(kind) => self.guide.plan(kind),
             Input::Former(word) => self.real_command(rehearsal, word).await,
             Input::Unknown => HELP.to_owned(),
         };
@@ -108,7 +117,7 @@ impl Terminal {
             return Some(Step::Invite);
         }
 
-        let step = Step::read(&mut rehearsal.own_node().await.ok()?).await.ok()??;
+        let step = Step::read(&mut rehearsal.own_node().await.ok()?, state).await.ok()??;
         if step != Step::Plan {
             self.has_lost_cluster = false;
         }
@@ -156,7 +165,8 @@ impl Terminal {
     }
 
     async fn real_command(&self, rehearsal: &mut Rehearsal, word: Former) -> String {
-        let due = async { Step::read(&mut rehearsal.own_node().await?).await };
+        let state = rehearsal.state().await;
+        let due = async { Step::read(&mut rehearsal.own_node().await?, &state).await };
         let is_committee_step = matches!(word, Former::Backup | Former::Send | Former::Deposit);
         if let Ok(Some(step @ (Step::Committee(_) | Step::CommitteeDeposit(_)))) = due.await
             && is_committee_step
@@ -187,6 +197,9 @@ fn parse(line: &str) -> Input {
         ["lose", "computer"] => Input::Event(RehearsalCommand::LoseComputer),
         ["lose", number] => for_operator(number, |operator| RehearsalCommand::Lose { operator }),
         [] | ["next"] => Input::Next,
+        ["friends"] => Input::Plan(RunKind::Friends),
+        ["shared"] => Input::Plan(RunKind::SharedStake),
+        ["professionals"] => Input::Plan(RunKind::Professionals),
         ["backup"] => Input::Former(Former::Backup),
         ["restore"] => Input::Former(Former::Restore),
         ["send"] => Input::Former(Former::Send),
@@ -204,14 +217,15 @@ fn print_error(UiError { message, remedy, details, .. }: UiError) {
     details.into_iter().for_each(output::line);
 }
 
-fn condition(operator: &PracticeOperator) -> String {
-    match (operator.state, &operator.problem) {
+fn describe_operator(operator: &PracticeOperator) -> String {
+    let condition = match (operator.state, &operator.problem) {
         (PracticeOperatorState::Lost, _) => "is lost.".to_owned(),
         (PracticeOperatorState::Stopped, _) => "is stopped.".to_owned(),
         (PracticeOperatorState::Running, Some(problem)) => format!("has a problem: {problem}"),
         (PracticeOperatorState::Running, None) if operator.words.is_empty() => "is online.".to_owned(),
         (PracticeOperatorState::Running, None) => format!("sees: {}", operator.words.join(" ")),
-    }
+    };
+    format!("{} ({}) {condition}", operator.name, operator.id)
 }
 
 #[cfg(test)]
@@ -229,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn opening_screen_fits_80_columns() {
+    fn own_texts_fit_80_columns() {
         for line in INTRODUCTION.lines().chain(HELP.lines()) {
             assert!(line.len() <= 80, "{line}");
         }

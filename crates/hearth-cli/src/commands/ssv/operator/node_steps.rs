@@ -13,17 +13,17 @@ use hearth_ssv_node::OperatorKeyFile;
 use hearth_status::utc_date;
 use hearth_types::Gwei;
 
-use crate::commands::validator::deposit::gwei;
-use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
 use crate::commands::cluster::committee;
-use crate::words::now_ms;
 use crate::commands::status::own_part;
-use crate::output::print_json;
+use crate::commands::validator::deposit::gwei;
 use crate::given::path;
+use crate::node::{NodeArguments, asking};
 use crate::output;
-use crate::secret::secret;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::secret::{MIN_PASSPHRASE_CHARS, secret};
 use crate::wallet::WalletArguments;
+use crate::words::now_ms;
 
 /// Commands for the operator of a running node.
 #[derive(Subcommand)]
@@ -175,8 +175,9 @@ fn absolute(file: &Path) -> anyhow::Result<String> {
 
 impl BackupArguments {
     fn read(&self) -> anyhow::Result<(String, Secret)> {
-        let ask = |question| secret(self.password_file.as_deref(), question, "--password-file");
-        let password = ask("New password of the backup")?;
+        let ask = |question: &str| secret(self.password_file.as_deref(), question, "--password-file");
+        let password =
+            ask(&format!("Choose a password for the backup (at least {MIN_PASSPHRASE_CHARS} characters)"))?;
         ensure!(
             self.password_file.is_some() || ask("The same again")?.reveal() == password.reveal(),
             "the two passwords differ"

@@ -4,7 +4,7 @@ use clap::Args;
 use hearth_api::deposit::DepositCheck;
 use hearth_api::error::UiError;
 
-#[derive(Args)]
+#[derive(Args, Clone, Copy)]
 pub(crate) struct ForkOverride {
     /// Allow a first deposit although a network upgrade would keep the validator from working.
     #[arg(long)]
@@ -12,7 +12,7 @@ pub(crate) struct ForkOverride {
 }
 
 impl ForkOverride {
-    pub(crate) fn checks(&self) -> Vec<DepositCheck> {
+    pub(crate) fn checks(self) -> Vec<DepositCheck> {
         if self.override_fork_check { vec![DepositCheck::Fork] } else { Vec::new() }
     }
 }
@@ -27,6 +27,10 @@ pub(crate) struct SharedOverrides {
 }
 
 impl SharedOverrides {
+    pub(super) const fn new(fork: ForkOverride, override_checklist: bool) -> Self {
+        Self { fork, override_checklist }
+    }
+
     pub(crate) fn checks(&self) -> Vec<DepositCheck> {
         let mut checks = self.fork.checks();
         if self.override_checklist {

@@ -20,6 +20,10 @@ pub(crate) struct PayerArguments {
 }
 
 impl PayerArguments {
+    pub(super) const fn has_address(&self) -> bool {
+        self.withdrawal_address.is_some()
+    }
+
     /// Asks for the address if the options give no proof. Call it before anything prints that address.
     pub(crate) fn proof(&self, in_browser: bool, yes: bool) -> anyhow::Result<AddressProof> {
         if let Some(proof) = self.given(in_browser, yes) {

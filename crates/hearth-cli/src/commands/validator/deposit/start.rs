@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
+use hearth_api::committee::{Committee, CommitteeAction};
+use hearth_api::feature::Feature;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict, FileReceiver, PreparedFile};
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 
@@ -12,14 +15,15 @@ use super::overrides::{ForkOverride, with_override_hint};
 use super::payer::PayerArguments;
 use super::state::{SHARED, obstacles, others};
 use super::{ask, warn_of_upgrade};
-use crate::given::path;
+use crate::commands::cluster::committee;
 use crate::commands::validator::stake::text::explanation;
-use crate::node::which::ClusterArguments;
-use crate::words::now_ms;
+use crate::given::path;
 use crate::node::NodeArguments;
-use crate::prompt::agreed;
-use crate::output::print_json;
+use crate::node::which::ClusterArguments;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
+use crate::words::now_ms;
 
 /// Options of all ways to make the next deposit.
 #[derive(Args)]
@@ -28,8 +32,8 @@ pub(crate) struct NextArguments {
     #[arg(long)]
     anyway: bool,
     #[command(flatten)]
-    fork: ForkOverride,
-    /// Deposit for validators in SSV Network: keyshares.json of their key ceremony.
+    pub(super) fork: ForkOverride,
+    /// keyshares.json from a key ceremony with SSV operators. Default: your cluster, or else your plan with professionals
     #[arg(long, value_name = "FILE", value_parser = path())]
     keyshares: Option<PathBuf>,
     #[command(flatten)]
@@ -49,7 +53,40 @@ pub(super) struct StartArguments {
     next: NextArguments,
 }
 
+/// The unfinished plan with professionals, if the node has no cluster of its own that a deposit could be meant for.
+pub(super) async fn planned_committee(
+    node: &mut Client,
+    which: &ClusterArguments,
+) -> anyhow::Result<Option<Committee>> {
+    let view = node.status(StatusRequest {}).await?;
+    let has_cluster =
+        view.clusters.iter().any(|cluster| cluster.has(Feature::Deposits)) || !view.left_out.is_empty();
+    if has_cluster || which.cluster.is_some() {
+        return Ok(None);
+    }
+    Ok(committee::unfinished(node).await)
+}
+
+/// The file with a committee's validators, once its checklist has reached the deposit.
+fn due_keyshares(committee: Committee) -> anyhow::Result<String> {
+    match (committee.due, committee.keyshares) {
+        (Some(CommitteeAction::Deposit), Some(file)) => Ok(file),
+        _ => bail!(
+            "No deposit is due for your plan with professionals. For its next step: hearth cluster committee"
+        ),
+    }
+}
+
 impl NextArguments {
+    pub(super) const fn has_keyshares(&self) -> bool {
+        self.keyshares.is_some()
+    }
+
+    /// Whether an option is given that only applies if one wallet pays the whole deposit.
+    pub(super) const fn has_payer_options(&self) -> bool {
+        self.anyway || self.payer.has_address()
+    }
+
     /// Request for the next deposit, if it can start. `file_for`: `None` for a transaction.
     pub(crate) async fn request(
         &self,
@@ -58,8 +95,10 @@ impl NextArguments {
         file_for: Option<FileReceiver>,
     ) -> anyhow::Result<PrepareStakeRequest> {
         warn_of_upgrade(node).await?;
-        let keyshares = self.keyshares.as_ref().map(std::path::absolute).transpose()?;
-        let keyshares = keyshares.map(|file| file.display().to_string());
+        let keyshares = match &self.keyshares {
+            Some(file) => Some(std::path::absolute(file)?.display().to_string()),
+            None => planned_committee(node, which).await?.map(due_keyshares).transpose()?,
+        };
         let cluster = if keyshares.is_some() { None } else { Some(self.ready_cluster(node, which).await?) };
 
         let check =
@@ -118,6 +157,7 @@ pub(super) async fn run(
     let receiver = if *manager { FileReceiver::Manager } else { FileReceiver::Launchpad };
     let mut request = next.request(node, which, Some(receiver)).await?;
     request.proof = Some(next.payer.proof(false, *yes)?);
+    let is_for_cluster = request.keyshares.is_none();
 
     let explained = node.prepare_stake(request.clone()).await?;
     output::stderr_line(explanation(&explained));
@@ -131,7 +171,7 @@ pub(super) async fn run(
     }
 
     output::line(instructions(&file));
-    if next.keyshares.is_none() {
+    if is_for_cluster {
         output::line(format!("When it is sent, run: {}", arguments.command("hearth validator deposit done")));
     }
     output::line(format!(

@@ -12,8 +12,8 @@ use hearth_types::Gwei;
 use super::Known;
 use super::overrides::with_override_hint;
 use crate::commands::validator::stake::address::summary;
-use crate::words::{deposit_queue, moment};
 use crate::output;
+use crate::words::{deposit_queue, moment};
 
 /// Advice to an operator who reported this deposit as sent. The chain may not have it yet.
 const SENT: &str = "You sent a deposit. Wait until the chain has it. If you did not send it, or a final block has it, run: hearth validator deposit \
@@ -37,7 +37,7 @@ pub(super) fn obstacles(known: &Known) -> Vec<String> {
     let open = open_checklist_items(&cluster.seats, *backup_tested).into_iter();
     Vec::from_iter(open.map(|(item, seat)| match item {
         ChecklistItem::OwnBackup => {
-            "Your backup is not tested. Run: hearth backup create FILE, then hearth backup test FILE".into()
+            "Your backup is not tested. To create and test one: hearth backup create FILE".into()
         }
         ChecklistItem::KeyShare => format!("{}: {}", subject(seat), lock(seat, cluster)),
         ChecklistItem::Backup => format!("{}: {}", subject(seat), backup(seat)),
@@ -123,6 +123,9 @@ fn lock(seat: &OperatorStatus, cluster: &ClusterView) -> String {
     match seat.lock {
         LockCheck::Proven => "same lock, key share proven".into(),
         LockCheck::Confirmed => "same lock, confirmed by you".into(),
+        LockCheck::Unknown if seat.is_online() => {
+            "is connected, but hasn't proven its key share yet. Check that both nodes have a working beacon node".into()
+        }
         LockCheck::Unknown => "not reached yet. The node must be running".into(),
         LockCheck::NotReported => {
             format!("runs another program, which cannot prove its key share. {}", compare())
@@ -222,7 +225,7 @@ pub(super) fn text(known: &Known, verdict: Option<&DepositVerdict>, now_ms: u64)
             if *backup_tested {
                 "Tested"
             } else {
-                "Not tested. Run: hearth backup create FILE, then hearth backup test FILE"
+                "Not tested. To create and test one: hearth backup create FILE"
             }
         ),
     ];
@@ -262,7 +265,9 @@ const fn advice(verdict: &DepositVerdict) -> Option<&'static str> {
 
 pub(super) fn signed(SignDepositsReply { deposits }: &SignDepositsReply) -> String {
     let deposits = output::counted(usize::try_from(*deposits).unwrap_or(usize::MAX), "deposit");
-    format!("Signed {deposits}. When enough operators have signed the same, run: hearth validator deposit fetch")
+    format!(
+        "Signed {deposits}. When enough operators have signed the same, run: hearth validator deposit fetch"
+    )
 }
 
 /// Result of collecting partial signatures.
@@ -383,7 +388,10 @@ mod tests {
         {
             let known = known(step.clone(), LockCheck::Proven);
             assert!(!obstacles(&known).is_empty(), "{step:?}");
-            let listed = crate::commands::validator::deposit::state_json(&known, None)["files"].as_array().unwrap().len();
+            let listed = crate::commands::validator::deposit::state_json(&known, None)["files"]
+                .as_array()
+                .unwrap()
+                .len();
             assert_eq!(listed, if matches!(step, DepositStep::Complete) { 2 } else { 0 }, "{step:?}");
         }
     }
@@ -440,7 +448,10 @@ mod tests {
             DepositVerdict::Refuse { reason: reason.clone(), overridable: None },
             DepositVerdict::Unknown { reason: reason.clone() },
         ] {
-            assert_eq!(crate::commands::validator::deposit::state_json(&known, Some(&verdict))["files"], serde_json::json!([]));
+            assert_eq!(
+                crate::commands::validator::deposit::state_json(&known, Some(&verdict))["files"],
+                serde_json::json!([])
+            );
             let text = text(&known, Some(&verdict), 0);
             assert!(text.contains(&reason) && !text.contains("Ready") && !text.contains("31 ETH"), "{text}");
         }

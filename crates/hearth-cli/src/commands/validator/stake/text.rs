@@ -7,11 +7,11 @@ use crate::words::moment;
 const fn command(kind: StakeKind) -> &'static str {
     match kind {
         StakeKind::Deposit => "deposit",
-        StakeKind::Add => "add",
+        StakeKind::Add => "top-up",
         StakeKind::Compound => "compound",
         StakeKind::Withdraw => "withdraw",
         StakeKind::ForceExit => "force-exit",
-        StakeKind::Move => "move",
+        StakeKind::Move => "consolidate",
     }
 }
 
@@ -31,7 +31,7 @@ pub(super) fn overview(view: &StakeView, now_ms: u64) -> String {
     lines.extend(view.requests.iter().map(|it| request(it, now_ms)));
     if view.requests.is_empty() {
         lines.push(
-            "The node follows no transaction. To see the stake of a validator: hearth validator show INDEX".into(),
+            "Your node isn't following any transaction. To see a validator's stake: hearth validator show INDEX".into(),
         );
     }
     lines.join("\n")
@@ -51,15 +51,16 @@ pub(super) fn stake(stake: &StakeReply, requests: &[FollowedRequest], now_ms: u6
             _ => String::new(),
         };
         let command = command(offer.kind);
-        let usage = || format!("hearth validator show {command} {name}{last} --browser");
+        let usage = || match offer.kind {
+            StakeKind::Deposit => "hearth validator deposit send --browser".to_owned(),
+            _ => format!("hearth validator {command} {name}{last} --browser"),
+        };
         lines.push(format!("  {command:<11} {}", offer.refusal.clone().unwrap_or_else(usage)));
     }
     lines.join("\n")
 }
 
-pub(crate) fn explanation(
-    PrepareStakeReply { title, effects, warnings, .. }: &PrepareStakeReply,
-) -> String {
+pub(crate) fn explanation(PrepareStakeReply { title, effects, warnings, .. }: &PrepareStakeReply) -> String {
     let effects = effects.iter().map(|effect| format!("\n  {effect}"));
     let warnings = warnings.iter().map(|warning| format!("\nWarning: {warning}"));
     std::iter::once(title.clone()).chain(effects).chain(warnings).collect()

@@ -1,0 +1,155 @@
+//! `hearth validator`: one command for each thing to do with a validator, whoever operates it.
+
+pub(super) mod deposit;
+pub(super) mod duties;
+pub(super) mod exit;
+pub(super) mod exit_by_file;
+pub(super) mod fee_recipient;
+mod force_exit;
+pub(super) mod list;
+mod lookup;
+pub(super) mod performance;
+pub(super) mod resume;
+pub(super) mod stake;
+mod voluntary_exit;
+pub(super) mod watch;
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+
+use crate::node::NodeArguments;
+
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// List your validators with their balance and earnings.
+    ///
+    /// With --json, this also prints the earnings of each day.
+    List(list::Arguments),
+    /// Show a validator's stake, and what you can do with it.
+    Show(WithNode<stake::Subject>),
+    /// List recent duties, and why any were missed.
+    #[command(after_help = "Examples:\n  hearth validator duties\n  hearth validator duties --misses")]
+    Duties(duties::Arguments),
+    /// Compare your attestations with the rest of the network.
+    ///
+    /// This also compares them with an earlier period, and shows your share of the possible rewards and how much the
+    /// other operators saved while your node was offline.
+    Performance(performance::Arguments),
+    /// Show what a deposit still needs, or make it.
+    ///
+    /// A deposit has two steps. The first one is small, because it fixes the withdrawal address forever. The rest
+    /// follows once the chain has the right address.
+    #[command(after_help = "Examples:\n  hearth validator deposit\n  hearth validator deposit send --browser")]
+    Deposit(deposit::Arguments),
+    /// Exit validators permanently, or show their exits.
+    ///
+    /// The balance goes to the withdrawal address. In a cluster, each operator runs this command, and the exit can't be
+    /// stopped once enough of them have. If SSV operators run the validator, its owner asks them to exit it with a
+    /// transaction, so add --browser or another way to the wallet.
+    ///
+    /// Keep your node running until the validator has left, because it still has duties. That takes at least half an
+    /// hour, and weeks if the exit queue is long.
+    #[command(
+        after_help = "Examples:\n  hearth validator exit\n  hearth validator exit 1234567\n  hearth validator exit all"
+    )]
+    Exit(Box<voluntary_exit::Arguments>),
+    /// Show the fee recipient, or propose a new one.
+    ///
+    /// It changes once enough operators have proposed the same address. If SSV operators run the validator, use:
+    /// hearth ssv fee-recipient
+    FeeRecipient(fee_recipient::Arguments),
+    /// Add ETH to a validator's stake.
+    TopUp(WithNode<stake::TopUp>),
+    /// Switch a validator to compounding (0x02), permanently.
+    Compound(WithNode<stake::Compound>),
+    /// Withdraw stake above 32 ETH from a compounding validator.
+    Withdraw(WithNode<stake::Withdraw>),
+    /// Move a validator's stake into one of yours.
+    ///
+    /// This ends the source validator. Both need the same withdrawal address, and the target must be compounding.
+    Consolidate(WithNode<stake::Consolidate>),
+    /// List the wallet transactions that your node is following.
+    ///
+    /// Hearth checks and explains each transaction, your wallet signs it, and your node follows it until the beacon
+    /// chain shows its effect. Hearth never has a wallet's key.
+    Transactions(NodeArguments),
+    /// Tell your node that a transaction will never be sent.
+    ///
+    /// It then allows another one. This can't stop a transaction that a wallet still has.
+    CancelTransaction(WithNode<stake::Cancel>),
+    /// Show who controls a withdrawal address.
+    ///
+    /// Your node asks the execution client in its settings.
+    WithdrawalAddress(WithNode<stake::Address>),
+    /// Track a validator that isn't in a cluster yet.
+    ///
+    /// Start this a month before you migrate a validator, and hearth validator performance will show what has changed.
+    /// Your node needs a beacon node for this, but no keys and no cluster.
+    Watch(watch::Arguments),
+    /// Resume signing after a slashing or a doppelganger.
+    ///
+    /// First find the validator client that signed, and stop it permanently.
+    ///
+    /// While the chain isn't finalizing, a node may also wait for the other operators to confirm its earlier
+    /// attestations. Charon can't do that, and this command ends the wait. Only use it if this node has always run with
+    /// the same signing history, and no other client has used its key shares.
+    ///
+    /// Never end that wait for a split key before the cluster has attested for it. The validator could be slashed for
+    /// an attestation by its old client, even with an imported history. The wait ends when the chain justifies again.
+    ///
+    /// An SSV operator decides for one owner at a time. Only end the wait if that owner confirms that the validators
+    /// have never attested with a later source than the chain has, with any client or on another fork.
+    Resume(resume::Arguments),
+    /// Exit with the withdrawal wallet, without the operators.
+    ///
+    /// This is permanent, and costs a fee. While the operators can still sign together, use: hearth validator exit
+    ///
+    /// It needs no key shares. With the public key and --network, it doesn't even need a node. For a shared stake, it
+    /// proposes the exit to the members of the Safe.
+    ForceExit(WithNode<stake::ForceExit>),
+    /// Exit by exchanging files, when the nodes can't connect.
+    ///
+    /// Use this if a change to the cluster is stuck. Old key shares can sign too, until they're destroyed. The nodes
+    /// don't have to be running.
+    #[command(subcommand)]
+    ExitByFile(exit_by_file::Command),
+    /// Print what a forced exit needs, to keep for emergencies.
+    EmergencySheet(WithNode<stake::Subject>),
+}
+
+/// Adds the options that select a node.
+#[derive(Args)]
+#[group(skip)]
+pub(crate) struct WithNode<T: Args> {
+    #[command(flatten)]
+    own: T,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
+    use stake::Command as Stake;
+
+    match command {
+        Command::List(arguments) => list::run(&arguments),
+        Command::Show(WithNode { own, node }) => stake::show(Some(&own.validator), &node),
+        Command::Duties(arguments) => duties::run(&arguments),
+        Command::Performance(arguments) => performance::run(&arguments),
+        Command::Deposit(arguments) => deposit::run(&arguments),
+        Command::Exit(arguments) => voluntary_exit::run(*arguments),
+        Command::FeeRecipient(arguments) => fee_recipient::run(&arguments),
+        Command::TopUp(WithNode { own, node }) => stake::perform(&Stake::Add(own), &node),
+        Command::Compound(WithNode { own, node }) => stake::perform(&Stake::Compound(own), &node),
+        Command::Withdraw(WithNode { own, node }) => stake::perform(&Stake::Withdraw(own), &node),
+        Command::Consolidate(WithNode { own, node }) => stake::perform(&Stake::Move(own), &node),
+        Command::Transactions(node) => stake::show(None, &node),
+        Command::CancelTransaction(WithNode { own, node }) => stake::perform(&Stake::Cancel(own), &node),
+        Command::WithdrawalAddress(WithNode { own, node }) => stake::perform(&Stake::Address(own), &node),
+        Command::Watch(arguments) => watch::run(&arguments),
+        Command::Resume(arguments) => resume::run(&arguments),
+        Command::ForceExit(WithNode { own, node }) => force_exit::run(own, &node),
+        Command::ExitByFile(command) => exit_by_file::run(command),
+        Command::EmergencySheet(WithNode { own, node }) => stake::perform(&Stake::Sheet(own), &node),
+    }
+}

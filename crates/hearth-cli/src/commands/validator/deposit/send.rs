@@ -1,0 +1,64 @@
+//! `hearth validator deposit send`: the next deposit of a cluster, a committee or a shared stake, for a wallet.
+
+use std::process::ExitCode;
+
+use anyhow::ensure;
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
+use hearth_types::ClusterId;
+
+use super::overrides::SharedOverrides;
+use crate::commands::safe;
+use crate::commands::validator::stake;
+use crate::node::NodeArguments;
+use crate::node::which::ClusterArguments;
+
+/// Options of `hearth validator deposit send`.
+#[derive(Args)]
+pub(super) struct SendArguments {
+    #[command(flatten)]
+    deposit: stake::Deposit,
+    /// Confirm that you've checked a payment that your node can't. Read its question first.
+    #[arg(long, help_heading = "For a shared stake")]
+    confirm_checked: bool,
+    /// Allow a first deposit although an operator is offline, or lacks a tested backup or a proven key share.
+    #[arg(long, help_heading = "For a shared stake")]
+    override_checklist: bool,
+}
+
+pub(super) async fn run(
+    arguments: &SendArguments,
+    client: &mut Client,
+    node: &NodeArguments,
+    which: &ClusterArguments,
+) -> anyhow::Result<ExitCode> {
+    let stake::Deposit { next, signing } = &arguments.deposit;
+    let shared_stake = if next.has_keyshares() { None } else { shared_stake(client, which).await? };
+    let Some(cluster) = shared_stake else {
+        ensure!(
+            !arguments.confirm_checked && !arguments.override_checklist,
+            "--confirm-checked and --override-checklist only apply to a shared stake. Run the command again without them."
+        );
+        return stake::deposit(client, &arguments.deposit, node, which).await;
+    };
+
+    // Ignoring them would suggest a check or a file that doesn't exist.
+    ensure!(
+        signing.wallet.safe.is_none() && !next.has_payer_options(),
+        "This stake is shared, so its members propose and sign the deposit with their own wallets. Run the command \
+         again without --safe, --withdrawal-address and --anyway."
+    );
+    let overrides = SharedOverrides::new(next.fork, arguments.override_checklist);
+    let signing = safe::Signing::new(&signing.wallet, signing.yes);
+    safe::propose_deposit(node, cluster, signing, arguments.confirm_checked, overrides).await
+}
+
+/// The selected cluster, if its stake is shared.
+async fn shared_stake(client: &mut Client, which: &ClusterArguments) -> anyhow::Result<Option<ClusterId>> {
+    let named = which.of(client).await?;
+    let view = client.status(StatusRequest {}).await?;
+    // If no single cluster fits, the deposit itself explains why.
+    let cluster = view.cluster(named).ok().flatten();
+    Ok(cluster.filter(|cluster| cluster.shared.is_some()).map(|cluster| cluster.id))
+}

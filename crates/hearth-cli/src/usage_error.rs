@@ -1,0 +1,143 @@
+//! Explains a command line that can't be run, and suggests the command that the user may have meant.
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+use clap::Command;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+use crate::failure;
+use crate::help::visible_commands;
+use crate::renamed::RENAMED;
+
+const EXIT_CODE: u8 = 2;
+const MAX_SUGGESTIONS: usize = 4;
+
+/// Words that people know from other tools.
+const SYNONYMS: [(&str, &str); 9] = [
+    ("start", "run"),
+    ("up", "run"),
+    ("down", "stop"),
+    ("init", "cluster create"),
+    ("leave", "cluster cancel"),
+    ("upgrade", "update"),
+    ("log", "logs"),
+    ("rewards", "validator list"),
+    ("balance", "validator list"),
+];
+
+/// Prints the help, the version or an error from clap, and returns the exit code.
+pub(crate) fn report(error: &clap::Error, tree: &Command, arguments: &[OsString]) -> ExitCode {
+    // clap's own suggestions would include internal commands.
+    if error.kind() == ErrorKind::InvalidSubcommand
+        && let Some(message) = unknown_command(error, tree, arguments)
+    {
+        return refuse(&message, arguments);
+    }
+
+    let _unread = error.print();
+    if !error.use_stderr() {
+        return ExitCode::SUCCESS;
+    }
+    if wants_json(arguments) {
+        let rendered = error.render().to_string();
+        let reason = rendered.split("\n\n").next().unwrap_or_default();
+        failure::print_json("usage", reason.trim_start_matches("error: "));
+    }
+    ExitCode::from(EXIT_CODE)
+}
+
+/// Prints why a command line can't be run, and returns the exit code.
+pub(crate) fn refuse(message: &str, arguments: &[OsString]) -> ExitCode {
+    failure::print(&anyhow::anyhow!("{message}"));
+    if wants_json(arguments) {
+        failure::print_json("usage", message);
+    }
+    ExitCode::from(EXIT_CODE)
+}
+
+fn wants_json(arguments: &[OsString]) -> bool {
+    arguments.iter().any(|argument| argument == "--json")
+}
+
+fn unknown_command(error: &clap::Error, tree: &Command, arguments: &[OsString]) -> Option<String> {
+    let ContextValue::String(typed) = error.get(ContextKind::InvalidSubcommand)? else { return None };
+    let similar = match error.get(ContextKind::SuggestedSubcommand) {
+        Some(ContextValue::Strings(names)) => names.as_slice(),
+        _ => &[],
+    };
+
+    let mut parent = String::from("hearth");
+    let mut command = tree;
+    for word in arguments.iter().skip(1).take_while(|word| *word != typed.as_str()) {
+        if let Some(inner) = command.find_subcommand(word).filter(|inner| inner.get_name() != "help") {
+            parent += &format!(" {}", inner.get_name());
+            command = inner;
+        }
+    }
+
+    let mut message = format!("'{parent} {typed}' isn't a command.");
+    let suggestions = suggestions(tree, &parent, typed, similar);
+    if !suggestions.is_empty() {
+        message += &format!(" Did you mean:\n  {}", suggestions.join("\n  "));
+    }
+    Some(format!("{message}\nTo list the commands: {parent} --help"))
+}
+
+/// Visible commands for a word that `parent` doesn't have. `similar` has its subcommands that look alike, best last.
+fn suggestions(tree: &Command, parent: &str, typed: &str, similar: &[String]) -> Vec<String> {
+    if let Some((_, command)) = SYNONYMS.iter().find(|(word, _)| *word == typed && parent == "hearth") {
+        return vec![format!("hearth {command}")];
+    }
+
+    let visible = Vec::from_iter(visible_commands(tree).into_iter().map(|(path, _)| path));
+    let mut found = Vec::from_iter(visible.iter().filter(|path| path.ends_with(&format!(" {typed}"))).cloned());
+    found.sort_by_key(|path| (!path.starts_with(parent), path.matches(' ').count()));
+
+    if found.is_empty() {
+        for name in similar.iter().rev() {
+            let path = format!("{parent} {name}");
+            let renamed = RENAMED.iter().find(|(old, _)| path.strip_prefix("hearth ") == Some(old));
+            let path = renamed.map_or(path, |(_, new)| format!("hearth {new}"));
+            if visible.contains(&path) && !found.contains(&path) {
+                found.push(path);
+            }
+        }
+    }
+    found.truncate(MAX_SUGGESTIONS);
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn message(line: &str) -> String {
+        let arguments = Vec::from_iter(line.split(' ').map(OsString::from));
+        let mut tree = crate::commands::tree();
+        let error = tree.try_get_matches_from_mut(&arguments).unwrap_err();
+        unknown_command(&error, &tree, &arguments).unwrap()
+    }
+
+    #[test]
+    fn unknown_command_leads_to_a_visible_one() {
+        for (line, first) in [
+            ("hearth start", "hearth run"),
+            ("hearth restore FILE", "hearth backup restore"),
+            ("hearth stauts", "hearth status"),
+            ("hearth invit", "hearth cluster create"),
+            ("hearth validator exti", "hearth validator exit"),
+            ("hearth cluster duties", "hearth validator duties"),
+        ] {
+            let message = message(line);
+            assert_eq!(message.lines().nth(1).map(str::trim), Some(first), "{message}");
+        }
+    }
+
+    #[test]
+    fn internal_commands_are_never_suggested() {
+        for (line, internal) in [("hearth signe", "signer"), ("hearth key-split", "key-splitter")] {
+            assert!(!message(line).contains(internal), "{line}");
+        }
+    }
+}
