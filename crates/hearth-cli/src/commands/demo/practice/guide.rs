@@ -60,7 +60,7 @@ impl Guide {
             Step::Explore { validator, kind } => self.things_to_try(*validator, *kind),
             Step::Replace(seat) => self.suggest(
                 "To give the lost operator's seat to someone new",
-                &format!("cluster replace-operator {seat} --name Sam"),
+                &format!("cluster replace-operator {seat} --nickname Sam"),
             ),
             Step::Restore(backup) => self.restore(backup.as_deref()),
             Step::Finish => format!(
@@ -102,7 +102,7 @@ impl Guide {
     /// The first command of a practice run.
     pub(super) fn plan(&self, kind: RunKind) -> String {
         let wallet = &self.own_wallet;
-        let options = "--network practice --name Sam";
+        let options = "--network practice --nickname Sam";
         match kind {
             RunKind::Friends => self.suggest(
                 "To start with three friends and your own stake",
