@@ -108,6 +108,7 @@ async fn cluster_step(
 
     match cluster.stage {
         ClusterStage::Unknown | ClusterStage::Queued => Ok(None),
+        ClusterStage::Exited if awaits_payout(cluster) => Ok(None),
         ClusterStage::Exited => Ok(Some(Step::Finish)),
         ClusterStage::Active => {
             if let Some(seat) = lost_seat(cluster, state) {
@@ -121,6 +122,13 @@ async fn cluster_step(
             Ok(validator.map(|validator| Step::Explore { validator, kind }))
         }
     }
+}
+
+/// Whether the user's share of a shared stake has yet to reach their wallet. Rewards alone are far less than half of it.
+fn awaits_payout(cluster: &ClusterView) -> bool {
+    let Some(own) = cluster.shared.as_ref().and_then(|shared| shared.own()) else { return false };
+    let paid_out = own.paid_out_wei.map_or(0, |wei| wei.to_gwei_floor().get());
+    paid_out < own.part.get() / 2
 }
 
 /// The practice wallet can't sign for a change of a committee's operators.
