@@ -5,12 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use clap::{ArgMatches, Command};
+use hearth_types::ClusterId;
 
 use crate::practice;
 
 static GIVEN: OnceLock<Given> = OnceLock::new();
 /// The data directory that the command has chosen, if it isn't the plain default.
 static CHOSEN_DATA_DIR: Mutex<Option<PathBuf>> = Mutex::new(None);
+/// The cluster that `--cluster` has selected.
+static CHOSEN_CLUSTER: OnceLock<ClusterId> = OnceLock::new();
 
 #[derive(Debug, Default, Eq, PartialEq)]
 struct Given {
@@ -98,11 +101,18 @@ pub(crate) fn use_data_dir(directory: &Path) {
     *CHOSEN_DATA_DIR.lock().unwrap_or_else(PoisonError::into_inner) = chosen;
 }
 
+/// Records the cluster that `--cluster` names. Suggested commands use its hash, because not all of them accept a name.
+pub(crate) fn use_cluster(cluster: ClusterId) {
+    CHOSEN_CLUSTER.get_or_init(|| cluster);
+}
+
 /// The options that a suggested command needs to reach the same node and cluster, as long names with their values.
 pub(crate) fn carried_options() -> Vec<(&'static str, PathBuf)> {
     let Some(given) = GIVEN.get() else { return Vec::new() };
+    let hash = CHOSEN_CLUSTER.get().map(|cluster| format!("{:.10}", cluster.to_string()));
+
     let options = [
-        ("cluster", given.cluster.as_ref().map(PathBuf::from)),
+        ("cluster", hash.or_else(|| given.cluster.clone()).map(PathBuf::from)),
         ("data-dir", current_data_dir()),
         ("state-dir", state_dir().map(Path::to_owned)),
     ];

@@ -15,9 +15,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::commands::status::{NOT_SIGNING, beacon_line};
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 
 /// Longest time from the end of the node until it answers again.
 const MAX_WAIT: Duration = Duration::from_secs(600);

@@ -22,13 +22,13 @@ use hearth_settings::Settings;
 use hearth_slashing_data::{StoppedNode, StoppedNodeError, read_file};
 use hearth_types::ClusterId;
 
-use crate::node::which::ClusterArguments;
-use crate::node::{Labels, NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::data_folder::cluster_folder;
 use crate::given::path;
+use crate::node::which::ClusterArguments;
+use crate::node::{Labels, NodeArguments, asking};
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 use crate::verify_options::VerifyArguments;
 
 /// Subcommands of `hearth slashing`.

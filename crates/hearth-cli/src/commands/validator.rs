@@ -106,7 +106,7 @@ pub(crate) enum Command {
     /// This is permanent, and costs a fee. While the operators can still sign together, use: hearth validator exit
     ///
     /// It needs no key shares. With the public key and --network, it doesn't even need a node. For a shared stake, it
-    /// proposes the exit to the members of the Safe.
+    /// proposes the exit to the members of the Safe, unless --safe asks for a file for Safe's own app.
     ForceExit(WithNode<stake::ForceExit>),
     /// Exit by exchanging files, when the nodes can't connect.
     ///
@@ -136,7 +136,7 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Show(WithNode { own, node }) => stake::show(Some(&own.validator), &node),
         Command::Duties(arguments) => duties::run(&arguments),
         Command::Performance(arguments) => performance::run(&arguments),
-        Command::Deposit(arguments) => deposit::run(&arguments),
+        Command::Deposit(arguments) => deposit::run(&arguments, deposit::Scope::ClusterOrPlan),
         Command::Exit(arguments) => voluntary_exit::run(*arguments),
         Command::FeeRecipient(arguments) => fee_recipient::run(&arguments),
         Command::TopUp(WithNode { own, node }) => stake::perform(&Stake::Add(own), &node),

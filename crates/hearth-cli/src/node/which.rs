@@ -10,7 +10,7 @@ use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::ClusterId;
 
 use crate::given::FreeText;
-use crate::output;
+use crate::{invocation, output};
 
 /// Selects one of several clusters.
 #[derive(Args, Clone, Debug)]
@@ -27,7 +27,9 @@ impl ClusterArguments {
         let view = node.status(StatusRequest {}).await?;
         // Any account can form a committee whose hash begins like that of an own cluster.
         let own = Vec::from_iter(view.own_clusters().cloned());
-        pick(&own, wanted).or_else(|_| pick(&view.clusters, wanted)).map(Some)
+        let cluster = pick(&own, wanted).or_else(|_| pick(&view.clusters, wanted))?;
+        invocation::use_cluster(cluster);
+        Ok(Some(cluster))
     }
 }
 

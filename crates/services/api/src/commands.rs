@@ -156,6 +156,11 @@ macro_rules! requests {
             ///
             /// Errors: [`ErrorCode::UnknownCommand`], [`ErrorCode::NotAllowed`], [`ErrorCode::BadRequest`].
             pub fn read(role: Role, command: &str, request: Value) -> Result<Self, UiError> {
+                // It reaches who signs and the safety checks, and a web view could confirm that by itself.
+                if command == "change_config" && role != Role::Cli {
+                    return Err(UiError::because(ErrorCode::NotAllowed, command));
+                }
+
                 match command {
                     $(stringify!($name) => {
                         if $grade == ACTS && !role.may_act() {
@@ -595,6 +600,13 @@ mod tests {
             ("no such command", Role::Cli, "sign", json!({}), Err(ErrorCode::UnknownCommand)),
             ("the tray acts", Role::Tray, "stop", json!({"confirmed": true}), Err(ErrorCode::NotAllowed)),
             ("another program acts", Role::Other, "stop", json!({}), Err(ErrorCode::NotAllowed)),
+            (
+                "the window changes any setting",
+                Role::Window,
+                "change_config",
+                json!({}),
+                Err(ErrorCode::NotAllowed),
+            ),
             ("the window acts", Role::Window, "stop", json!({}), Ok(Request::Stop(StopRequest::default()))),
         ] {
             let found = Request::read(role, command, request).map_err(|error| error.code);

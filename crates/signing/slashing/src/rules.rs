@@ -83,7 +83,9 @@ pub enum SigningRefusal {
         watermark: Slot,
     },
     /// The chain has attestations of the validator that the cluster did not create.
-    #[error("another program signs for this validator with its complete key; stop it, then run: hearth validator resume")]
+    #[error(
+        "another program signs for this validator with its complete key; stop it, then run: hearth validator resume"
+    )]
     SignsElsewhere,
     /// The signing history may have gaps.
     #[error("the signing history may be incomplete: {0}")]

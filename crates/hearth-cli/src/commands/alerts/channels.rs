@@ -14,13 +14,13 @@ use hearth_api::client::Client;
 use hearth_api::contact::AllowContactRequest;
 use hearth_api::error::UiError;
 
+use crate::given::{FreeText, path};
+use crate::node::{NodeArguments, asking};
+use crate::output;
+use crate::output::print_json;
+use crate::secret::secret;
 use crate::words;
 use crate::words::{moment, now_ms};
-use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
-use crate::given::{FreeText, path};
-use crate::output;
-use crate::secret::secret;
 
 /// Options of `hearth alerts channels`.
 #[derive(Args)]

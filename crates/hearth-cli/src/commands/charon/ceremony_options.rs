@@ -11,8 +11,8 @@ use hearth_types::typed::items;
 use jiff::SignedDuration;
 
 use crate::given::FreeText;
-use crate::prompt::agreed;
 use crate::output;
+use crate::prompt::agreed;
 use crate::relay_options::{RelayArguments, offer_obol_relays};
 use crate::verify_options::VerifyArguments;
 

@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use clap::Args;
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
 use hearth_home::folder::home_of;
@@ -69,6 +69,11 @@ pub(crate) fn import(arguments: ImportArguments) -> anyhow::Result<ExitCode> {
         arguments;
     if invocation::data_dir().is_none() {
         check_import_default()?;
+    }
+    if crate::practice::state_dir_of(&data_dir).is_some() {
+        bail!(
+            "This data directory belongs to a practice run, and is deleted with it. Choose another one with --data-dir."
+        );
     }
 
     let verify = verify.for_foreign(&folder);

@@ -16,6 +16,9 @@ use crate::output::{self, print_json};
 use crate::prompt::agreed;
 
 const KEEPS_OLD_SHARES: &str = "The cluster continues with the old key shares.";
+/// An organizer can refuse a node at any time, even after a key ceremony that the others have finished.
+const REFUSED_SEAT: &str = "The organizer has refused your node. If it has been in a key ceremony, first ask the other \
+    operators whether a cluster came of it, because that cluster would need this seat's node key.";
 
 /// Options of `hearth cluster cancel`.
 #[derive(Args)]
@@ -39,6 +42,14 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         match arguments.choice.choose(forming, committee)? {
             Some(Setup::Cluster(forming)) if forming.change.is_some() => {
                 cancel_change(&mut node, yes, json).await
+            }
+            Some(Setup::Cluster(forming)) if forming.stage == FormingStage::Refused => {
+                output::stderr_line(REFUSED_SEAT);
+                if !yes && !agreed("Delete this seat's node key? Type yes to continue:", "yes") {
+                    output::stderr_line("Nothing has changed.");
+                    return Ok(ExitCode::FAILURE);
+                }
+                leave_lobby(&mut node, yes, json).await
             }
             Some(Setup::Cluster(_)) => leave_lobby(&mut node, yes, json).await,
             Some(Setup::Committee(shown)) => {

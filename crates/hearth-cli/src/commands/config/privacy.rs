@@ -11,8 +11,8 @@ use hearth_types::ClusterId;
 
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Options of `hearth config privacy`.
 #[derive(Args)]
@@ -92,7 +92,10 @@ impl Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         if arguments.fact == Some(Subject::Absences) && arguments.value.is_some() {
-            return Err(UiError::value_refused("Absences have no value. Enter: hearth config privacy absences").into());
+            return Err(UiError::value_refused(
+                "Absences have no value. Enter: hearth config privacy absences",
+            )
+            .into());
         }
         let mut node = arguments.node.connect().await?;
         let cluster = arguments.which.of(&mut node).await?;
@@ -119,7 +122,9 @@ fn text(DisclosureReply { lines, abstains }: &DisclosureReply) -> String {
         let told = if *told { "yes" } else { "no" };
         let name = name(*fact);
         let text = match text.as_str() {
-            "" if takes_value(*fact) => format!("nothing to tell. To add it: hearth config privacy {name} VALUE"),
+            "" if takes_value(*fact) => {
+                format!("nothing to tell. To add it: hearth config privacy {name} VALUE")
+            }
             "" => "nothing to tell".to_owned(),
             known => known.to_owned(),
         };

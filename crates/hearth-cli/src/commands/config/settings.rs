@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
 use hearth_api::settings::{ConfigEdit, ConfigReply, PeerAddresses, SettingsReply, SettingsRequest};
 use hearth_api::setup::{SetupStepKind, SkipStepRequest};
@@ -93,6 +93,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let mut store = Store::new(arguments.node.socket_folder(), Some(client));
         store.prefer_top_cluster();
         store.choose(&arguments.which).await?;
+
+        // This command never asks, so it must not reach a safety check that it couldn't change before.
+        let names_own_file = arguments.which.cluster.is_some()
+            && store.cluster().is_some_and(|cluster| cluster.directory_name().is_some());
+        ensure!(
+            !(names_own_file && arguments.execution_client.is_some()),
+            "To change one cluster's execution client, use: hearth config set execution-client URL"
+        );
 
         let edit = |(key, value): (&str, Option<String>)| {
             Some(ConfigEdit { key: key.to_owned(), value: Some(value?.as_str().into()) })

@@ -22,6 +22,7 @@ pub(super) struct GetArguments {
 }
 
 pub(super) async fn list(mut store: Store, json: bool) -> anyhow::Result<ExitCode> {
+    mention_other_nodes(&store);
     let config = store.list().await?;
     if json {
         print_json(&config);
@@ -49,7 +50,15 @@ pub(super) async fn list(mut store: Store, json: bool) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
+/// The settings of a stopped node may not be the ones that the user is after.
+fn mention_other_nodes(store: &Store) {
+    if store.client.is_none() {
+        crate::node::mention_running_nodes(store.home());
+    }
+}
+
 pub(super) async fn get(mut store: Store, arguments: &GetArguments, json: bool) -> anyhow::Result<ExitCode> {
+    mention_other_nodes(&store);
     let path = KeyPath::parse(&arguments.key)?;
     store.require_cluster(path.key)?;
     let mut config = store.list().await?;

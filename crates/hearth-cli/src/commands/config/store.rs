@@ -145,6 +145,11 @@ impl Store {
 
         let request = ChangeConfigRequest { target: self.target.clone(), edits: edits.to_vec(), confirmed };
         let Some(client) = &mut self.client else {
+            // Only the running node knows which changes would let it leave the practice network.
+            anyhow::ensure!(
+                crate::practice::state_dir_of(&self.home).is_none(),
+                "A practice node's settings can only be changed while it's running."
+            );
             let _locked = DataFolder::open(&self.home)?;
             refuse_during_update(&self.home)?;
             return Ok(change_files(&self.home, &request)?);

@@ -11,8 +11,8 @@ use hearth_text::text;
 
 use crate::commands::status::beacon_state;
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Options of `hearth doctor beacons`.
 #[derive(Args)]

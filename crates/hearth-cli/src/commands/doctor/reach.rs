@@ -7,10 +7,10 @@ use clap::Args;
 use hearth_api::forming::{Forming, FormingRequest};
 use hearth_api::reach::{ReachWay, Reachability, SetReachRequest};
 
-use crate::node::{NodeArguments, asking};
 use crate::commands::cluster::committee;
-use crate::output::print_json;
+use crate::node::{NodeArguments, asking};
 use crate::output;
+use crate::output::print_json;
 
 /// Options of `hearth doctor network`.
 #[derive(Args)]

@@ -6,8 +6,8 @@ use hearth_api::ssv_changes::SsvPrepared;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::wallet::Transaction;
 
-use crate::prompt::agreed;
 use crate::output;
+use crate::prompt::agreed;
 
 /// Reads a value of `--known`.
 pub(crate) fn known_part(text: &str) -> Result<SsvKnownPart, &'static str> {

@@ -14,11 +14,11 @@ use hearth_ssv_owner::commands::OperatorId;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
+use self::node_steps as ssv_operator;
 use super::operator_key;
 use crate::given::path;
 use crate::logging;
 use crate::logging::LogArguments;
-use self::node_steps as ssv_operator;
 use crate::output;
 use crate::signals::{stop_requested, survive_hangups};
 

@@ -126,24 +126,35 @@ struct Known {
     is_after_unknown_fork: bool,
 }
 
-pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+/// What a deposit can be for, without `--keyshares`.
+#[derive(Clone, Copy)]
+pub(crate) enum Scope {
+    /// Under the names of version 0.1.0, which must not prepare a payment where they used to fail.
+    Cluster,
+    /// Also the plan with professionals, if the node has no cluster.
+    ClusterOrPlan,
+}
+
+pub(crate) fn run(arguments: &Arguments, scope: Scope) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
+        let plan = match scope {
+            Scope::Cluster => None,
+            Scope::ClusterOrPlan => planned_committee(&mut node, &arguments.which).await?,
+        };
+
         let command = match &arguments.command {
             Some(Command::Send(options)) => {
-                return send::run(options, &mut node, &arguments.node, &arguments.which).await;
+                return send::run(options, &mut node, &arguments.node, &arguments.which, plan).await;
             }
             Some(Command::File(options)) => {
-                start::run(options, &mut node, &arguments.node, &arguments.which).await?;
+                start::run(options, &mut node, &arguments.node, &arguments.which, plan).await?;
                 return Ok(ExitCode::SUCCESS);
             }
             Some(Command::Other(command)) => Some(command),
             None => None,
         };
-        if command.is_none()
-            && !arguments.node.json
-            && planned_committee(&mut node, &arguments.which).await?.is_some()
-        {
+        if command.is_none() && !arguments.node.json && plan.is_some() {
             output::line(
                 "This validator has professional operators, so the deposit is a step of their checklist.\n",
             );

@@ -10,12 +10,12 @@ use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientRequest};
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::typed::{PayeeAddress, Prefixed};
 
+use crate::given::payee;
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
-use crate::given::payee;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 
 /// Options of `hearth validator fee-recipient`.
 #[derive(Args)]

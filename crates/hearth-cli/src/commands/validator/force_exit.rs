@@ -4,26 +4,37 @@ use std::process::ExitCode;
 
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, ValidatorPubkey};
 
 use super::{lookup, stake};
 use crate::commands::safe;
 use crate::node::{NodeArguments, asking};
+use crate::output;
 use crate::service::block_on;
 
 pub(super) fn run(arguments: stake::ForceExit, node: &NodeArguments) -> anyhow::Result<ExitCode> {
     // A file for Safe's own app works even if the members' nodes don't.
     let wants_safe_file = arguments.signing.wallet.safe.is_some();
-    if !wants_safe_file && let Some(cluster) = block_on(shared_stake_with(&arguments.subject.validator, node))??
-    {
-        let signing = safe::Signing::new(&arguments.signing.wallet, arguments.signing.yes);
-        return asking(safe::propose_exit(node, cluster, signing));
-    }
-    stake::perform(&stake::Command::ForceExit(arguments), node)
+    let shared_stake =
+        if wants_safe_file { None } else { block_on(shared_stake_with(&arguments.subject.validator, node))?? };
+    let Some(cluster) = shared_stake else {
+        return stake::perform(&stake::Command::ForceExit(arguments), node);
+    };
+
+    output::stderr_line(
+        "This stake is shared, so the exit is a proposal to the members of its Safe. If your node can't make one, add \
+         --safe FILE to get a file for Safe's own app.\n",
+    );
+    let signing = safe::Signing::new(&arguments.signing.wallet, arguments.signing.yes);
+    asking(safe::propose_exit(node, cluster, signing))
 }
 
 /// The cluster with this validator, if its stake is shared.
 async fn shared_stake_with(validator: &str, node: &NodeArguments) -> Result<Option<ClusterId>, UiError> {
+    // This command works for any validator on the chain, so the start of a key would be ambiguous.
+    if validator.parse::<u64>().is_err() && validator.parse::<ValidatorPubkey>().is_err() {
+        return Ok(None);
+    }
     let mut client = match node.connect().await {
         Err(error) if error.code == ErrorCode::NotRunning => return Ok(None),
         connected => connected?,
@@ -31,11 +42,6 @@ async fn shared_stake_with(validator: &str, node: &NodeArguments) -> Result<Opti
 
     let view = client.status(StatusRequest {}).await?;
     let shared = view.clusters.iter().filter(|cluster| cluster.shared.is_some());
-    match lookup::clusters_with(&mut client, shared, validator).await?.as_slice() {
-        [] => Ok(None),
-        [only] => Ok(Some(only.id)),
-        _ => Err(UiError::value_refused(
-            "Several validators start with these digits. Enter the whole public key.",
-        )),
-    }
+    let found = lookup::clusters_with(&mut client, shared, validator).await?;
+    Ok(found.first().map(|cluster| cluster.id))
 }

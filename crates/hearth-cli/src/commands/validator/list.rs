@@ -15,11 +15,11 @@ use hearth_types::ClusterId;
 use serde_json::{Value, json};
 
 use crate::node::which::ClusterArguments;
-use crate::words::moment;
 use crate::node::{Labels, NodeArguments, asking};
-use crate::words::now_ms;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::moment;
+use crate::words::now_ms;
 
 const TITLES: [&str; 6] = ["Index", "Key", "State", "Balance", "Earned", "Success"];
 

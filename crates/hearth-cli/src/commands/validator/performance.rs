@@ -9,10 +9,10 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 use crate::node::which::ClusterArguments;
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::{moment, now_ms};
 
 /// Options of `hearth validator performance`.
 #[derive(Args)]

@@ -9,9 +9,9 @@ use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, asking};
-use crate::prompt::agreed;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::prompt::agreed;
 
 /// Options of `hearth validator resume`.
 #[derive(Args)]

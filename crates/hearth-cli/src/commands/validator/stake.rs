@@ -9,6 +9,7 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
+use hearth_api::committee::Committee;
 use hearth_api::controller::StakeAddressRequest;
 use hearth_api::error::ErrorCode;
 use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeKind, StakeRequest};
@@ -185,7 +186,7 @@ pub(super) fn perform(command: &Command, node: &NodeArguments) -> anyhow::Result
             }
             Command::Cancel(Cancel { number, yes }) => return cancel(&mut client, *number, *yes).await,
             Command::Deposit { deposit: arguments, which } => {
-                return deposit(&mut client, arguments, node, which).await;
+                return deposit(&mut client, arguments, node, which, None).await;
             }
             Command::Add(TopUp { subject, amount, payer, signing }) => {
                 let proof = Some(payer.proof(signing.wallet.browser, signing.yes)?);
@@ -216,8 +217,9 @@ pub(super) async fn deposit(
     Deposit { next, signing }: &Deposit,
     node: &NodeArguments,
     which: &ClusterArguments,
+    plan: Option<Committee>,
 ) -> anyhow::Result<ExitCode> {
-    let request = next.request(client, which, None).await?;
+    let request = next.request(client, which, plan, None).await?;
     let proof = Some(next.payer.proof(signing.wallet.browser, signing.yes)?);
     send(client, PrepareStakeRequest { proof, ..request }, signing, node).await
 }

@@ -16,6 +16,7 @@ use hearth_types::ClusterId;
 use super::{exit, lookup};
 use crate::commands::ssv::{self, OwnerOptions};
 use crate::node::asking;
+use crate::output;
 use crate::service::block_on;
 
 /// Options of `hearth validator exit`.
@@ -28,34 +29,37 @@ pub(crate) struct Arguments {
     owner: OwnerOptions,
 }
 
+/// Who signs the exit.
+enum Operators {
+    /// This node, with its key share. `None`: in the cluster of `--cluster`, or the only one.
+    Cluster(Option<ClusterId>),
+    /// SSV operators, once the owner's wallet has asked them.
+    Ssv(Subject),
+}
+
 #[derive(Debug, Eq, PartialEq)]
 enum Route {
-    /// This node signs with its key share. `None`: in the cluster of `--cluster`, or the only one.
     Cluster(Option<ClusterId>),
-    /// The owner's wallet asks the SSV operators.
     Ssv,
 }
 
 /// What decides the route.
+#[derive(Default)]
 struct Facts {
-    /// This node's own clusters that have the validator.
+    /// This node's clusters that have the validator, or the one that `--cluster` names.
     clusters: Vec<ClusterId>,
-    /// Whether the node belongs to a committee, or follows the fees of one.
+    /// Why one of this node's clusters isn't running. It may have the validator.
+    failed_cluster: Option<String>,
+    /// Whether the user has validators with SSV operators, or has named an account that may.
     uses_ssv: bool,
     has_owner_options: bool,
 }
 
 pub(super) fn run(Arguments { exit, owner }: Arguments) -> anyhow::Result<ExitCode> {
-    let subject = block_on(find_operators(&exit, owner.is_given()))??;
-    match subject {
+    match block_on(find_operators(&exit, owner.is_given()))?? {
         Operators::Ssv(subject) => ssv::exit(subject, owner, exit.node.data_dir, exit.yes),
         Operators::Cluster(cluster) => asking(exit::sign_in_cluster(&exit, cluster)),
     }
-}
-
-enum Operators {
-    Cluster(Option<ClusterId>),
-    Ssv(Subject),
 }
 
 async fn find_operators(arguments: &exit::Arguments, has_owner_options: bool) -> anyhow::Result<Operators> {
@@ -67,25 +71,36 @@ async fn find_operators(arguments: &exit::Arguments, has_owner_options: bool) ->
         [only] => only.parse::<Subject>().ok(),
         _ => None,
     };
+    let is_account = matches!(only_subject, Some(Subject::Owner(_)));
 
+    // An owner doesn't need a node. An operator whose node is stopped has to start it.
+    let needs_node = arguments.which.cluster.is_some() || !(has_owner_options || is_account);
     let mut client = match (arguments.node.connect().await, only_subject) {
-        // An owner doesn't need a node. An operator whose node is stopped has to start it.
-        (Err(error), Some(subject)) if error.code == ErrorCode::NotRunning => {
-            if has_owner_options || matches!(subject, Subject::Owner(_)) {
-                return Ok(Operators::Ssv(subject));
-            }
-            return Err(error.into());
+        (Err(error), Some(subject)) if error.code == ErrorCode::NotRunning && !needs_node => {
+            return Ok(Operators::Ssv(subject));
         }
         (connected, _) => connected?,
     };
 
     let view = client.status(StatusRequest {}).await?;
+    let named = arguments.which.of(&mut client).await?;
     let facts = Facts {
-        clusters: own_clusters_with(first, arguments, &view, &mut client).await?,
-        uses_ssv: uses_ssv(&view) || matches!(only_subject, Some(Subject::Owner(_))),
+        clusters: own_clusters_with(first, named, &view, &mut client).await?,
+        failed_cluster: view
+            .left_out
+            .first()
+            .map(|it| format!("The cluster in {} isn't running: {}.", it.folder, it.reason)),
+        uses_ssv: has_ssv_validators(&view) || is_account || named.is_some(),
         has_owner_options,
     };
     if let Route::Cluster(cluster) = choose_route(&facts)? {
+        if first == "all" && (has_ssv_validators(&view) || facts.failed_cluster.is_some()) {
+            output::warnings(&[
+                "This only exits one cluster's validators. You also have validators with SSV operators or in a cluster \
+                 that isn't running, and they stay active. To see them: hearth status"
+                    .to_owned(),
+            ]);
+        }
         return Ok(Operators::Cluster(cluster));
     }
 
@@ -94,6 +109,15 @@ async fn find_operators(arguments: &exit::Arguments, has_owner_options: bool) ->
         "SSV operators exit one validator at a time, or all validators of an account. Name one validator, or the \
          account that registered them."
     );
+    if let Some(named) = named {
+        let committee = view.clusters.iter().filter(|cluster| cluster.id == named);
+        let found = lookup::clusters_with(&mut client, committee, first).await?;
+        ensure!(
+            !found.is_empty(),
+            "This committee has no validator {first}. To list its validators: hearth validator list"
+        );
+    }
+
     if let Some(subject) = only_subject {
         return Ok(Operators::Ssv(subject));
     }
@@ -101,44 +125,49 @@ async fn find_operators(arguments: &exit::Arguments, has_owner_options: bool) ->
     Ok(Operators::Ssv(Subject::Validator(stake.pubkey)))
 }
 
-/// The clusters in which this node could sign the validator's exit. With `--cluster`, only that one counts.
+/// The clusters in which this node could sign the validator's exit.
 async fn own_clusters_with(
     validator: &str,
-    arguments: &exit::Arguments,
+    named: Option<ClusterId>,
     view: &NodeView,
     client: &mut Client,
 ) -> anyhow::Result<Vec<ClusterId>> {
-    let named = arguments.which.of(client).await?;
     let candidates = view.clusters.iter().filter(|cluster| cluster.has(Feature::Exits));
-    let candidates = candidates.filter(|cluster| named.is_none_or(|named| named == cluster.id));
-
-    let found = if validator == "all" {
-        Vec::from_iter(candidates)
-    } else {
-        lookup::clusters_with(client, candidates, validator).await?
+    let found = match named {
+        // A mistyped validator must get that cluster's error, and not another route.
+        Some(named) => Vec::from_iter(candidates.filter(|cluster| cluster.id == named)),
+        None if validator == "all" => Vec::from_iter(candidates),
+        None => lookup::clusters_with(client, candidates, validator).await?,
     };
     Ok(Vec::from_iter(found.iter().map(|cluster| cluster.id)))
 }
 
-fn uses_ssv(view: &NodeView) -> bool {
-    view.committees().next().is_some() || !view.node.paid_fees.is_empty()
+/// Any account can add a public operator to a committee, so the committees of customers don't count.
+fn has_ssv_validators(view: &NodeView) -> bool {
+    view.committees().any(|committee| !committee.for_customers) || !view.node.paid_fees.is_empty()
 }
 
 fn choose_route(facts: &Facts) -> anyhow::Result<Route> {
-    // Someone who asks for a file or a wallet page doesn't expect the exit to be signed at once.
-    if !facts.clusters.is_empty() && facts.has_owner_options {
-        bail!(
-            "This validator is in your cluster, so its operators sign the exit without a wallet. Run the command again \
-             without the options for SSV operators."
+    if facts.has_owner_options {
+        // Someone who asks for a file or a wallet page doesn't expect the exit to be signed at once.
+        ensure!(
+            facts.clusters.is_empty(),
+            "A cluster's operators sign an exit without a wallet. Run the command again without the options for SSV \
+             operators."
         );
+        return Ok(Route::Ssv);
     }
 
-    Ok(match facts.clusters.as_slice() {
-        [only] => Route::Cluster(Some(*only)),
-        [] if facts.uses_ssv || facts.has_owner_options => Route::Ssv,
+    match (facts.clusters.as_slice(), &facts.failed_cluster) {
+        ([only], _) => Ok(Route::Cluster(Some(*only))),
+        ([], Some(failure)) => bail!(
+            "{failure} No running cluster has this validator. If SSV operators run it, add --browser. For the other \
+             ways to exit: hearth validator --help"
+        ),
+        ([], None) if facts.uses_ssv => Ok(Route::Ssv),
         // The cluster's exit explains what's missing or ambiguous.
-        _ => Route::Cluster(None),
-    })
+        _ => Ok(Route::Cluster(None)),
+    }
 }
 
 #[cfg(test)]
@@ -148,22 +177,24 @@ mod tests {
     #[test]
     fn exit_goes_to_whoever_operates_the_validator() {
         let [family, office] = [1, 2].map(|byte| ClusterId::new([byte; 32]));
-        for (name, clusters, uses_ssv, has_owner_options, expected) in [
-            ("in a cluster", vec![family], false, false, Some(Route::Cluster(Some(family)))),
-            (
-                "in a cluster, next to a committee",
-                vec![office],
-                true,
-                false,
-                Some(Route::Cluster(Some(office))),
-            ),
-            ("in a cluster, with a wallet option", vec![family], true, true, None),
-            ("all, with several clusters", vec![family, office], true, false, Some(Route::Cluster(None))),
-            ("unknown", vec![], false, false, Some(Route::Cluster(None))),
-            ("in a committee", vec![], true, false, Some(Route::Ssv)),
-            ("with professionals that the node doesn't follow", vec![], false, true, Some(Route::Ssv)),
+        let found_in = |clusters: &[ClusterId]| Facts { clusters: clusters.to_vec(), ..Facts::default() };
+        let with_ssv = |facts| Facts { uses_ssv: true, ..facts };
+        let with_wallet = |facts| Facts { has_owner_options: true, ..facts };
+        let with_failure = |facts| Facts { failed_cluster: Some("It's damaged.".into()), ..facts };
+
+        for (name, facts, expected) in [
+            ("in a cluster", found_in(&[family]), Some(Route::Cluster(Some(family)))),
+            ("next to a committee", with_ssv(found_in(&[office])), Some(Route::Cluster(Some(office)))),
+            ("next to a failed cluster", with_failure(found_in(&[office])), Some(Route::Cluster(Some(office)))),
+            ("in a cluster, with a wallet option", with_wallet(found_in(&[family])), None),
+            ("all, with several clusters", with_ssv(found_in(&[family, office])), Some(Route::Cluster(None))),
+            ("unknown", found_in(&[]), Some(Route::Cluster(None))),
+            ("in a committee", with_ssv(found_in(&[])), Some(Route::Ssv)),
+            ("with professionals that the node doesn't follow", with_wallet(found_in(&[])), Some(Route::Ssv)),
+            ("perhaps in a failed cluster", with_failure(with_ssv(found_in(&[]))), None),
+            ("the same, with a wallet option", with_wallet(with_failure(found_in(&[]))), Some(Route::Ssv)),
         ] {
-            assert_eq!(choose_route(&Facts { clusters, uses_ssv, has_owner_options }).ok(), expected, "{name}");
+            assert_eq!(choose_route(&facts).ok(), expected, "{name}");
         }
     }
 }

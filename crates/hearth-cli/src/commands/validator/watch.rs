@@ -6,10 +6,10 @@ use clap::Args;
 use hearth_api::performance::{WatchReply, WatchRequest, WatchedValidator};
 use hearth_types::ValidatorIndex;
 
-use crate::words::{moment, now_ms};
 use crate::node::{NodeArguments, asking};
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
+use crate::words::{moment, now_ms};
 
 /// Options of `hearth validator watch`.
 #[derive(Args)]

@@ -71,9 +71,10 @@ pub fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
         Kind::Clients => (text!("step.clients"), Some("hearth clients install")),
         Kind::Boot => (text!("check.reboot.title"), None),
         Kind::Phone => (text!("step.phone"), Some("hearth alerts channels add ntfy")),
-        Kind::Plan => {
-            (text!("step.plan"), Some("hearth cluster create NAME --network NETWORK --withdrawal-address ADDRESS"))
-        }
+        Kind::Plan => (
+            text!("step.plan"),
+            Some("hearth cluster create NAME --network NETWORK --withdrawal-address ADDRESS"),
+        ),
         Kind::OperatorKey => (text!("step.operatorKey"), None),
         Kind::Invite => (text!("step.invite"), None),
         Kind::Words => (text!("step.words"), None),

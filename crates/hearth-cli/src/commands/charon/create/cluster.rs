@@ -16,9 +16,9 @@ use hearth_types::{Network, ValidatorPubkey};
 
 use super::cluster_options::ClusterOptionArguments;
 use super::copies::CopyCheck;
+use crate::commands::cluster::moved_keys::Choice;
 use crate::given::path;
 use crate::installation::warn_after_sudo;
-use crate::commands::cluster::moved_keys::Choice;
 use crate::output;
 use crate::progress::work;
 use crate::verify_options::ExecutionClientArgument;

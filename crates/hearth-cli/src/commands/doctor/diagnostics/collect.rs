@@ -16,8 +16,8 @@ use serde_json::Value;
 use sysinfo::{MemoryRefreshKind, RefreshKind, System};
 use tokio::time::timeout;
 
-use crate::node::{NodeArguments, log_file};
 use super::redact::Redactor;
+use crate::node::{NodeArguments, log_file};
 
 /// Size of the log in a report.
 const LOG_BYTES: usize = 1 << 20;

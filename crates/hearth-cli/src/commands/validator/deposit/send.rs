@@ -6,6 +6,7 @@ use anyhow::ensure;
 use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
+use hearth_api::committee::Committee;
 use hearth_types::ClusterId;
 
 use super::overrides::SharedOverrides;
@@ -32,6 +33,7 @@ pub(super) async fn run(
     client: &mut Client,
     node: &NodeArguments,
     which: &ClusterArguments,
+    plan: Option<Committee>,
 ) -> anyhow::Result<ExitCode> {
     let stake::Deposit { next, signing } = &arguments.deposit;
     let shared_stake = if next.has_keyshares() { None } else { shared_stake(client, which).await? };
@@ -40,7 +42,7 @@ pub(super) async fn run(
             !arguments.confirm_checked && !arguments.override_checklist,
             "--confirm-checked and --override-checklist only apply to a shared stake. Run the command again without them."
         );
-        return stake::deposit(client, &arguments.deposit, node, which).await;
+        return stake::deposit(client, &arguments.deposit, node, which, plan).await;
     };
 
     // Ignoring them would suggest a check or a file that doesn't exist.

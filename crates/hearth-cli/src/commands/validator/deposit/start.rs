@@ -92,12 +92,13 @@ impl NextArguments {
         &self,
         node: &mut Client,
         which: &ClusterArguments,
+        plan: Option<Committee>,
         file_for: Option<FileReceiver>,
     ) -> anyhow::Result<PrepareStakeRequest> {
         warn_of_upgrade(node).await?;
         let keyshares = match &self.keyshares {
             Some(file) => Some(std::path::absolute(file)?.display().to_string()),
-            None => planned_committee(node, which).await?.map(due_keyshares).transpose()?,
+            None => plan.map(due_keyshares).transpose()?,
         };
         let cluster = if keyshares.is_some() { None } else { Some(self.ready_cluster(node, which).await?) };
 
@@ -153,9 +154,10 @@ pub(super) async fn run(
     node: &mut Client,
     arguments: &NodeArguments,
     which: &ClusterArguments,
+    plan: Option<Committee>,
 ) -> anyhow::Result<()> {
     let receiver = if *manager { FileReceiver::Manager } else { FileReceiver::Launchpad };
-    let mut request = next.request(node, which, Some(receiver)).await?;
+    let mut request = next.request(node, which, plan, Some(receiver)).await?;
     request.proof = Some(next.payer.proof(false, *yes)?);
     let is_for_cluster = request.keyshares.is_none();
 

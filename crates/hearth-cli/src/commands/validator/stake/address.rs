@@ -9,8 +9,8 @@ use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use tokio::time::timeout;
 
 use crate::node::NodeArguments;
-use crate::output::print_json;
 use crate::output;
+use crate::output::print_json;
 
 /// Time for which another command waits for the summaries. The node needs up to 17 s for one.
 const TIMEOUT: Duration = Duration::from_secs(20);
