@@ -272,9 +272,18 @@ fn configuration_adds_a_cluster_to_the_data_folder_of_the_app() {
     copy.arg("-r").arg(workspace().join("tests/recorded/cluster/node0"));
     assert!(copy.arg(user.home().join(".charon-family")).status().unwrap().success());
 
-    user.succeeds(&first_command("configuration"));
+    let [list, get, set, unset, import] = first_steps("configuration");
+    user.succeeds(&import);
     assert!(user.data_folder().join("clusters").is_dir());
     assert!(user.succeeds("hearth cluster show").contains("\"recorded\""));
+
+    // No node is running, so nothing connects to these addresses.
+    let user =
+        user.with(BEACON_NODE, "http://127.0.0.1:1").with("http://192.168.1.20:5052", "http://127.0.0.1:2");
+    user.succeeds(&set);
+    assert!(user.succeeds(&get).contains("http://127.0.0.1:2"));
+    user.succeeds(&unset);
+    assert!(user.succeeds(&list).contains("http://127.0.0.1:1"));
 }
 
 #[test]
