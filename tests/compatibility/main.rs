@@ -200,7 +200,7 @@ fn sample(placeholder: &str) -> &'static str {
 }
 
 /// Options that some commands keep as hidden aliases, each with the name that their help shows.
-const RENAMED_OPTIONS: &[(&str, &str)] = &[("--name", "--nickname")];
+const RENAMED_OPTIONS: &[(&str, &str)] = &[("--name", "--nickname"), ("--lines", "--limit")];
 
 /// Part of a command's help that describes an option, on one line.
 fn described(help: &str, name: &str) -> Option<String> {

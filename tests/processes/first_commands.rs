@@ -136,7 +136,9 @@ async fn eth_docker_and_dappnode_finds_a_beacon_node_and_saves_both_clients() {
     let found = user.succeeds(&format!("{search} {BEACON_NODE}"));
     assert!(found.contains(&beacon.url()), "{found}");
 
-    user.succeeds(&save_execution_client.replace("URL", EXECUTION_CLIENT));
+    // The mock's URL has a path, which could be a token, so it can't be an argument.
+    fs::write(user.work().join("url.txt"), beacon.execution_url()).unwrap();
+    user.succeeds(&save_execution_client.replace("URL", "--from-file url.txt"));
     user.succeeds(&save_beacon_node.replace("URL", BEACON_NODE));
     let settings = fs::read_to_string(user.data_folder().join("settings.toml")).unwrap();
     assert!(settings.contains("execution-client"), "{settings}");

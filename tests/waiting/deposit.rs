@@ -76,7 +76,7 @@ async fn friend_without_a_beacon_node_is_connected_has_a_name_and_waits() {
     assert_eq!(waiting.self_report.as_ref().map(|report| report.reason), Some(IdleReason::BeaconNode));
     assert!(!waiting.signs() && waiting.chain.prevents_deposit(), "{waiting:?}");
     let status = cluster.ask(1, &["status"]);
-    let is_row = |line: &str| line.contains("waits    Sam") && line.contains("waits for a beacon node");
+    let is_row = |line: &str| line.contains("waiting  Sam") && line.contains("waits for a beacon node");
     assert!(status.lines().any(is_row), "{status}");
     wait_for_view(&mut sam, "Maya is connected", |view| seat(view, "Maya").is_some()).await;
 

@@ -23,6 +23,7 @@ pub(crate) use self::known::{KnownNode, nodes_of_home, other_nodes, remember, se
 use self::same_command::command_line;
 pub(crate) use self::same_command::same_command;
 use crate::failure::Coded;
+pub(crate) use crate::installation::absolute;
 use crate::{invocation, output};
 
 pub(crate) const DEFAULT: &str = "hearth";
@@ -119,10 +120,6 @@ pub(crate) fn status_command(directory: &Path) -> String {
 /// A directory's full path, for a sentence.
 pub(crate) fn shown(directory: &Path) -> String {
     output::plain(&absolute(directory).display().to_string())
-}
-
-pub(crate) fn absolute(directory: &Path) -> PathBuf {
-    std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned())
 }
 
 fn local_default() -> Choice {

@@ -57,6 +57,7 @@ fn read_hint<'a>(line: &str, start: usize, tree: &'a Command) -> Option<Hint<'a>
     let command = *path.last()?;
 
     let is_in_backticks = line.get(..start).is_some_and(|before| before.ends_with('`'));
+    let is_set_off = line.get(..start).is_some_and(|before| before.ends_with(": ") || before.trim().is_empty());
     let mut rest = words.get(path.len()..).unwrap_or_default();
     let mut positionals = 0;
     loop {
@@ -70,7 +71,13 @@ fn read_hint<'a>(line: &str, start: usize, tree: &'a Command) -> Option<Hint<'a>
                 let leads_to_value = remaining.first().is_some_and(|next| looks_like_value(next.text));
                 let is_choice = positional.get_possible_values().iter().any(|it| it.matches(value.text, false));
                 let is_first_of_two = leads_to_value && positional_at(command, positionals + 1).is_some();
-                if !(is_in_backticks || is_choice || looks_like_value(value.text) || is_first_of_two) {
+                let ends_command_line = is_set_off && value.end == line.len();
+                if !(is_in_backticks
+                    || ends_command_line
+                    || is_choice
+                    || looks_like_value(value.text)
+                    || is_first_of_two)
+                {
                     break;
                 }
                 positionals += 1;
@@ -222,6 +229,7 @@ mod tests {
             "hearth alerts fix not_signing@",
             "hearth config set beacon-nodes URL@",
             "hearth clients resync consensus@",
+            "To use Geth instead: hearth clients switch geth@",
             "hearth cluster join 'hearth://join/a b'@ or ask for a link",
             "hearth cluster create NAME --network hoodi --withdrawal-address 0x…@",
             "Add a member: hearth cluster create NAME@ --member",

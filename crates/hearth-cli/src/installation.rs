@@ -7,9 +7,13 @@ use std::process::ExitCode;
 use hearth_home::{Installation, Keychain, STATE_VARIABLE, resolve_path};
 use hearth_types::system::System;
 
-use crate::data_folder::absolute;
+use crate::invocation;
 use crate::keychain::{SystemKeychain, permitted, use_file};
-use crate::{invocation, output, sudo};
+
+/// A directory's full path, or the given one if the current directory is gone.
+pub(crate) fn absolute(directory: &Path) -> PathBuf {
+    std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned())
+}
 
 /// Installation of the user who runs this command. The system may ask them to unlock their keychain.
 pub(crate) fn installation() -> Installation {
@@ -39,13 +43,6 @@ pub(crate) fn export_state_dir() {
 pub(crate) fn prepare_service() -> anyhow::Result<ExitCode> {
     use_file(&installation())?;
     Ok(ExitCode::SUCCESS)
-}
-
-/// Warns before root writes output that the user who typed sudo couldn't use. [`sudo::check`] protects their node.
-pub(crate) fn warn_after_sudo(path: &Path) {
-    if let Some(warning) = sudo::ownership_warning(path) {
-        output::stderr_line(format!("Warning: {warning}\n"));
-    }
 }
 
 fn locate() -> Installation {

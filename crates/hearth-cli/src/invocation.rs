@@ -5,9 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use clap::{ArgMatches, Command};
+use hearth_demo::rehearsal::PracticeDirs;
 use hearth_types::ClusterId;
-
-use crate::practice;
 
 static GIVEN: OnceLock<Given> = OnceLock::new();
 /// The data directory that the command has chosen, if it isn't the plain default.
@@ -58,10 +57,9 @@ pub(crate) fn record(tree: &Command, matches: &ArgMatches) {
     GIVEN.get_or_init(|| Given::read(tree, matches));
 }
 
-/// Refuses options that would mix a practice run with the user's real node.
-pub(crate) fn check() -> anyhow::Result<()> {
-    let given = GIVEN.get().and_then(|given| given.state_dir.as_deref());
-    practice::check_state_dir(given, data_dir())
+/// The directory from `--state-dir`, which a practice node overrides.
+pub(crate) fn given_state_dir() -> Option<&'static Path> {
+    GIVEN.get()?.state_dir.as_deref()
 }
 
 /// The directory from `--data-dir`.
@@ -82,10 +80,10 @@ pub(crate) fn is_confirmed() -> bool {
 /// The state directory of a practice node, or else the one from `--state-dir`.
 pub(crate) fn state_dir() -> Option<&'static Path> {
     static OF_PRACTICE_RUN: OnceLock<PathBuf> = OnceLock::new();
-    if let Some(directory) = current_data_dir().and_then(|data_dir| practice::state_dir_of(&data_dir)) {
-        OF_PRACTICE_RUN.get_or_init(|| directory);
+    if let Some(practice) = current_data_dir().as_deref().and_then(PracticeDirs::find) {
+        OF_PRACTICE_RUN.get_or_init(|| practice.state_dir);
     }
-    OF_PRACTICE_RUN.get().map(PathBuf::as_path).or_else(|| GIVEN.get()?.state_dir.as_deref())
+    OF_PRACTICE_RUN.get().map(PathBuf::as_path).or_else(given_state_dir)
 }
 
 /// The data directory that the command works on, unless it's the plain default.

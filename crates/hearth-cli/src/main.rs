@@ -3,6 +3,7 @@
 //! `commands.rs` has the command tree. The other modules are what commands share, such as the choice of the data
 //! directory, the connection to the node, and terminal output.
 
+mod accounts;
 mod askpass;
 mod charon_options;
 mod commands;
@@ -83,6 +84,8 @@ fn parse(given: Vec<OsString>) -> Result<Cli, ExitCode> {
         .map_err(|error| usage_error::report(&error, &tree, &arguments))?;
     invocation::record(&tree, &matches);
     installation::export_state_dir();
-    invocation::check().and_then(|()| sudo::check(&matches)).map_err(|error| failure::exit_code(Err(error)))?;
+    practice::check_state_dir(invocation::given_state_dir(), invocation::data_dir())
+        .and_then(|()| sudo::check(&tree, &matches))
+        .map_err(|error| failure::exit_code(Err(error)))?;
     Cli::from_arg_matches(&matches).map_err(|error| usage_error::report(&error, &tree, &arguments))
 }

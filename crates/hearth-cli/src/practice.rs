@@ -34,6 +34,16 @@ pub(crate) fn check_state_dir(state_dir: Option<&Path>, data_dir: Option<&Path>)
     )
 }
 
+/// Refuses to put a real node's keys into a practice run, where they would be lost.
+pub(crate) fn refuse_real_keys(data_dir: &Path) -> anyhow::Result<()> {
+    if PracticeDirs::find(data_dir).is_some() {
+        bail!(
+            "This data directory belongs to a practice run, and is deleted with it. Choose another one with --data-dir."
+        );
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -64,6 +74,7 @@ mod tests {
         ] {
             let expected = if is_practice { Some(run.join("1").join("state")) } else { None };
             assert_eq!(state_dir_of(&run.join(data_dir)), expected, "{data_dir}");
+            assert_eq!(refuse_real_keys(&run.join(data_dir)).is_err(), is_practice, "{data_dir}");
         }
     }
 

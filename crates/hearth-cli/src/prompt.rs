@@ -5,6 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::output;
 
+/// Characters after which a typed phrase may not fit in 80 columns.
+const LONG_QUESTION: usize = 60;
+
 static WAS_DECLINED: AtomicBool = AtomicBool::new(false);
 
 /// Asks for confirmation. Returns whether the user types `phrase`, and `false` without a terminal.
@@ -28,7 +31,10 @@ pub(crate) fn was_declined() -> bool {
 pub(crate) fn answer(question: &str) -> Option<String> {
     let mut stderr = std::io::stderr();
     let question = output::for_people(question, &stderr);
-    let _shown = write!(stderr, "{question} ").and_then(|()| stderr.flush());
+    // After a long question, the answer gets a line of its own.
+    let is_long = question.lines().last().is_some_and(|line| line.chars().count() > LONG_QUESTION);
+    let separator = if is_long && stderr.is_terminal() { "\n> " } else { " " };
+    let _shown = write!(stderr, "{question}{separator}").and_then(|()| stderr.flush());
 
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer).is_ok_and(|bytes| bytes > 0).then_some(answer)

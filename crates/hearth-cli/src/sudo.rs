@@ -4,23 +4,22 @@
 //! Root's own nodes, such as one in a container, aren't affected.
 
 mod access;
-mod accounts;
 mod ownership;
 
 use std::path::{Path, PathBuf};
 
-use clap::ArgMatches;
+use clap::{ArgMatches, Command};
 
 use self::access::Access;
-use self::accounts::{Account, ROOT, elevated_user, is_root};
 use self::ownership::{caller_who_owns, node_owner, state_owner};
+use crate::accounts::{Account, elevated_user, is_root, users};
 use crate::data_folder::{self, absolute, has_node, nodes_of_home, same_command, shown};
 use crate::failure::Coded;
 use crate::installation::state_folder;
-use crate::{commands, invocation, output};
+use crate::{invocation, output};
 
 /// Refuses a command that root shouldn't run. Call it before the command touches any file.
-pub(crate) fn check(matches: &ArgMatches) -> anyhow::Result<()> {
+pub(crate) fn check(tree: &Command, matches: &ArgMatches) -> anyhow::Result<()> {
     let (name, options) = innermost(matches);
     let access = Access::of_command(&name, options);
     if !is_root() || access == Access::None {
@@ -43,7 +42,7 @@ pub(crate) fn check(matches: &ArgMatches) -> anyhow::Result<()> {
     let is_roots_node = is_chosen && users_node.is_none();
 
     if let Some((user, node)) = users_node {
-        let takes_data_dir = takes_data_dir(&name);
+        let takes_data_dir = takes_data_dir(tree, &name);
         // Naming the directory would put a new key into an existing node, or skip the checks of a new default.
         let is_for_new_node = (access == Access::Create && name != "run") || !has_node(&node);
         let target = if takes_data_dir && !is_for_new_node { Some(node.as_path()) } else { None };
@@ -78,6 +77,13 @@ pub(crate) fn is_users_directory(directory: &Path) -> bool {
     is_root() && node_owner(directory).is_some()
 }
 
+/// Warns before root writes output that the user who typed sudo couldn't use. [`check`] protects their node.
+pub(crate) fn warn_after_sudo(path: &Path) {
+    if let Some(warning) = ownership_warning(path) {
+        output::stderr_line(format!("Warning: {warning}\n"));
+    }
+}
+
 /// A warning for output that root is about to create among the files of the user who typed sudo.
 pub(crate) fn ownership_warning(path: &Path) -> Option<String> {
     if !is_root() {
@@ -90,33 +96,6 @@ pub(crate) fn ownership_warning(path: &Path) -> Option<String> {
         "Hearth is running as root, so {user} won't be able to use what it writes to {path}. To fix that afterward, \
          run: sudo chown -R {user} {path}"
     ))
-}
-
-/// The user who became root, if this process looks for their nodes.
-pub(crate) fn caller() -> Option<Account> {
-    elevated_user().filter(|user| users().contains(user))
-}
-
-/// The users whose node root could mean: the one who became root, or else everyone. Empty for any other process.
-pub(crate) fn users() -> Vec<Account> {
-    if !is_root() {
-        return Vec::new();
-    }
-
-    let accounts = accounts::all();
-    let caller = elevated_user();
-    // A home directory that belongs to no account is a deliberately separate installation, such as that of a test.
-    let home = std::env::home_dir();
-    if !accounts.iter().chain(&caller).any(|account| Some(&account.home) == home.as_ref()) {
-        return Vec::new();
-    }
-
-    match caller {
-        Some(caller) => vec![caller],
-        // Root's systemd service means its own node.
-        None if std::env::var_os("INVOCATION_ID").is_some() => Vec::new(),
-        None => accounts.into_iter().filter(|account| account.uid != ROOT && account.owns_home()).collect(),
-    }
 }
 
 /// The whole name of the command, such as `backup create`, and the options of its last word.
@@ -139,12 +118,12 @@ fn default_folder(name: &str, access: Access) -> PathBuf {
 }
 
 /// Whether a command has `--data-dir`. The others work on files, and not on a node.
-fn takes_data_dir(name: &str) -> bool {
-    let mut tree = commands::tree();
+fn takes_data_dir(tree: &Command, name: &str) -> bool {
+    let mut tree = tree.clone();
     tree.build();
 
     let command = name.split(' ').try_fold(&tree, |command, word| command.find_subcommand(word));
-    let mut options = command.into_iter().flat_map(clap::Command::get_arguments);
+    let mut options = command.into_iter().flat_map(Command::get_arguments);
     options.any(|option| option.get_long() == Some("data-dir") && !option.is_hide_set())
 }
 

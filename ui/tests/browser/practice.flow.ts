@@ -22,7 +22,9 @@ describe("a person who practices", () => {
       await press(page, "Deposit with your wallet");
       await page.getByText("Confirm in the practice wallet").waitFor();
       expect(await page.innerText("dialog")).toMatch(/^Practice, without real ETH/);
-      expect(await page.textContent("dialog")).not.toMatch(/[\da-f]{40}/i);
+      // The validator's key is there to be compared, and is no transaction.
+      const text = await page.textContent("dialog");
+      expect(text?.replace(/Validator key\s*0x[\da-f]{96}/, "")).not.toMatch(/[\da-f]{40}/i);
     }));
 
   test("restores a backup without looking for its file", () =>

@@ -24,9 +24,10 @@ use hearth_text::text;
 
 use crate::data_folder::{cluster_folder, data_folder, no_cluster, remember};
 use crate::given::path;
-use crate::installation::{installation, warn_after_sudo};
+use crate::installation::installation;
 use crate::progress::work;
 use crate::secret::MIN_PASSPHRASE_CHARS;
+use crate::sudo::warn_after_sudo;
 use crate::verify_options::VerifyArguments;
 use crate::words::now_ms;
 use crate::{invocation, output, secret};
@@ -38,6 +39,9 @@ pub(crate) enum Command {
     ///
     /// The backup has your node key, key shares, cluster files and settings. Your node can keep running. You can also
     /// open a cluster's backup with age (age-encryption.org).
+    ///
+    /// Hearth also writes FILE.emergency.txt, which has no secret. It explains how the owner of the withdrawal address
+    /// can exit without the operators.
     ///
     /// If your node has both a cluster and an SSV operator key, that key goes into a second file,
     /// FILE.ssv-operator.json.
@@ -247,7 +251,7 @@ fn back_up_cluster(
                 .into()
         },
         |sheet| {
-            format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
+            format!("Wrote {}. It has no secret. Give it to the owner of the withdrawal address, who can use it to exit without the operators.", sheet.display())
         },
     ));
     Ok(made.left_behind)

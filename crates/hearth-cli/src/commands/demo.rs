@@ -101,7 +101,7 @@ pub(crate) struct Arguments {
     /// Run another program for an operator, such as an older version: 3=/path/to/hearth. Can be repeated.
     #[arg(long, value_name = "OPERATOR=PROGRAM", hide = true, value_parser = other_program)]
     program: Vec<(u8, PathBuf)>,
-    /// Folder for the operators' folders and logs. Default: a temporary folder
+    /// Keep the operators' data directories and logs here. Operator 1 has DIR/node0. Default: a temporary directory
     #[arg(long, value_name = "DIR")]
     keep: Option<PathBuf>,
 }

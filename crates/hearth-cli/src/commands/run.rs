@@ -40,7 +40,7 @@ use crate::{output, sudo};
 /// Options of `hearth run`. They override `settings.toml` in the data directory.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// The node's data directory. Default: ./hearth if it has a node, or else that of the service and the app
+    /// The node's data directory. Default: hearth, if it has a node, or else that of the service and the app
     ///
     /// Each directory under its clusters/ holds another cluster of this node. Set the addresses of such a cluster
     /// in its own settings.toml, not with --p2p-tcp-address, --peer or --validator-api-address.

@@ -31,10 +31,10 @@ pub(super) use self::manage::{OwnerOptions, exit};
 use crate::commands::cluster::moved_keys::Choice;
 use crate::commands::internal::signer::signer_program;
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::output;
 use crate::progress::work;
 use crate::secret::secret;
+use crate::sudo::warn_after_sudo;
 
 /// Number of validators that are listed.
 const SHOWN_VALIDATORS: usize = 20;

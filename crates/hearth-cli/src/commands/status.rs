@@ -248,6 +248,9 @@ fn cluster_lines(view: &NodeView, cluster: &ClusterView, has_several: bool, now_
     if !marks.is_empty() {
         lines.push(format!("  Last duties, oldest first: {marks}   (o done, l late, x missed, . pending)"));
     }
+    if cluster.strip.iter().any(|duty| duty.mark == Mark::Missed) {
+        lines.push("  To see why duties were missed: hearth validator duties --misses".to_owned());
+    }
     lines
 }
 

@@ -15,9 +15,9 @@ use hearth_types::system::System;
 
 use super::contents::has_node;
 use super::{DEFAULT, absolute};
+use crate::accounts;
 use crate::installation::state_folder;
 use crate::service::block_on;
-use crate::sudo;
 
 /// The state directory's list of the nodes that have started outside the app.
 const STARTED: &str = "unattended";
@@ -37,7 +37,7 @@ pub(crate) fn other_nodes(directory: &Path) -> Vec<KnownNode> {
     let mut candidates = Vec::from_iter(user_default());
     candidates.extend(std::env::home_dir().iter().flat_map(|home| usual_places(home)));
     candidates.extend(listed_in(&state_folder()));
-    candidates.extend(sudo::users().iter().flat_map(|user| candidates_of_home(&user.home)));
+    candidates.extend(accounts::users().iter().flat_map(|user| candidates_of_home(&user.home)));
     nodes_among(candidates, Some(directory))
 }
 
@@ -54,7 +54,7 @@ pub(super) fn user_default() -> Option<PathBuf> {
         return own;
     }
 
-    let of_caller = sudo::caller().and_then(|caller| service_directory(&caller.home));
+    let of_caller = accounts::caller().and_then(|caller| service_directory(&caller.home));
     of_caller.filter(|directory| has_node(directory)).or(own)
 }
 

@@ -8,7 +8,7 @@ use hearth_files::state::LIFETIME;
 use hearth_home::folder::home_of;
 use hearth_types::system::System;
 
-use super::accounts::{Account, ROOT, elevated_user, owner_of};
+use crate::accounts::{Account, ROOT, elevated_user, owner_of};
 use crate::data_folder::{absolute, has_node, service_directory};
 
 /// The user whose node is in this data directory, or is going to be.

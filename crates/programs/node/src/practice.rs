@@ -163,7 +163,7 @@ mod tests {
     async fn call(in_demo: bool, command: &str, request: &Value) -> Result<Value, UiError> {
         let settings =
             Settings { in_demo, beacon_nodes: vec!["http://127.0.0.1:7".into()], ..Settings::default() };
-        let request = Request::read(Role::Window, command, request.clone()).unwrap();
+        let request = Request::read(Role::Cli, command, request.clone()).unwrap();
         Arc::new(PracticeGuard::new(Echo, settings)).respond(request).await
     }
 

@@ -38,7 +38,7 @@ pub(crate) struct Arguments {
     #[arg(long, alias = "definition-file", value_name = "FILE|URL")]
     definition: Option<String>,
     /// The data directory with your node key and no cluster yet.
-    /// Default: ./hearth if it has a node, or else that of the service and the app
+    /// Default: hearth, if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Time limit for each step after all operators have connected: seconds, or a time such as 2m.
@@ -63,6 +63,7 @@ fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     logging::start(&arguments.log)?;
     let folder = data_folder(arguments.data_dir.as_deref());
+    crate::practice::refuse_real_keys(&folder)?;
     let (definition, options) = read(arguments, &folder)?;
     // An interrupted operator has confirmed before, and the others do not wait long.
     let resumes = folder.join(CEREMONY_FILE).exists();

@@ -28,11 +28,12 @@ use super::ceremony_progress::{ProgressPrinter, Steps};
 use super::transfer::confirm;
 use crate::data_folder::{cluster_folder, data_folder};
 use crate::given::path;
-use crate::installation::{installation, warn_after_sudo};
+use crate::installation::installation;
 use crate::logging;
 use crate::logging::LogArguments;
 use crate::output;
 use crate::plan_text::{PlanText, plan_text};
+use crate::sudo::warn_after_sudo;
 
 /// Changes of a cluster.
 #[derive(Subcommand)]
@@ -102,7 +103,7 @@ pub(crate) enum Command {
 /// Options of all changes.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data directory of this operator, with the cluster lock. Its node must be stopped. Default: ./hearth if it has a node, or else that of the service and the app
+    /// Data directory of this operator, with the cluster lock. Its node must be stopped. Default: hearth, if it has a node, or else that of the service and the app
     ///
     /// A new operator needs a folder with a node key (hearth charon create enr) and a copy of the cluster lock.
     #[arg(long, value_name = "DIR", value_parser = path())]

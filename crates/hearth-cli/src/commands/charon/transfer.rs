@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{bail, ensure};
+use anyhow::ensure;
 use clap::Args;
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
 use hearth_home::folder::home_of;
@@ -54,7 +54,7 @@ pub(crate) struct ExportArguments {
     #[arg(value_parser = path())]
     folder: PathBuf,
     /// The data directory of the node, which must be stopped.
-    /// Default: ./hearth if it has a node, or else that of the service and the app
+    /// Default: hearth, if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Do not ask before writing passwords in plain text.
@@ -70,11 +70,7 @@ pub(crate) fn import(arguments: ImportArguments) -> anyhow::Result<ExitCode> {
     if invocation::data_dir().is_none() {
         check_import_default()?;
     }
-    if crate::practice::state_dir_of(&data_dir).is_some() {
-        bail!(
-            "This data directory belongs to a practice run, and is deleted with it. Choose another one with --data-dir."
-        );
-    }
+    crate::practice::refuse_real_keys(&data_dir)?;
 
     let verify = verify.for_foreign(&folder);
     let installation = installation();

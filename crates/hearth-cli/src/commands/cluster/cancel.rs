@@ -40,9 +40,6 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let (forming, committee) = setup::unfinished(&mut node).await?;
 
         match arguments.choice.choose(forming, committee)? {
-            Some(Setup::Cluster(forming)) if forming.change.is_some() => {
-                cancel_change(&mut node, yes, json).await
-            }
             Some(Setup::Cluster(forming)) if forming.stage == FormingStage::Refused => {
                 output::stderr_line(REFUSED_SEAT);
                 if !yes && !agreed("Delete this seat's node key? Type yes to continue:", "yes") {
@@ -50,6 +47,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                     return Ok(ExitCode::FAILURE);
                 }
                 leave_lobby(&mut node, yes, json).await
+            }
+            Some(Setup::Cluster(forming)) if forming.change.is_some() => {
+                cancel_change(&mut node, yes, json).await
             }
             Some(Setup::Cluster(_)) => leave_lobby(&mut node, yes, json).await,
             Some(Setup::Committee(shown)) => {
@@ -142,7 +142,7 @@ const fn describe_outcome(forming: &Forming, keeps_seat: bool) -> &'static str {
             "Setup canceled. The node record that you sent can't be used anymore."
         }
         (_, true, true) => "Change canceled. Its invitations no longer work.",
-        (_, true, false) => "Invitation canceled. The links that you sent no longer work.",
+        (_, true, false) => "Invitation canceled. Its links no longer work.",
         (_, false, true) => "You've left the change. To take part after all, run: hearth cluster join",
         (_, false, false) => "You've given up your seat. Your node is free to join or create another cluster.",
     }

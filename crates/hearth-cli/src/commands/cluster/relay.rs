@@ -13,11 +13,11 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::logging;
 use crate::logging::LogArguments;
 use crate::output;
 use crate::signals::{stop_requested, survive_hangups};
+use crate::sudo::warn_after_sudo;
 
 /// Options of `hearth cluster relay`.
 #[derive(Args)]

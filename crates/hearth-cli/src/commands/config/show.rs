@@ -74,6 +74,9 @@ pub(super) async fn get(mut store: Store, arguments: &GetArguments, json: bool) 
             output::verbatim(line);
         }
         output::stderr_line(format!("{} {}", path.key.about, text::origin(&entry)));
+        if entry.saved != entry.value && entry.file.is_some() && !entry.restart_needed {
+            output::stderr_line(format!("Saved, but not in use: {}", text::inline(&entry.saved)));
+        }
     }
     text::warn_of_problems(&config);
     Ok(ExitCode::SUCCESS)

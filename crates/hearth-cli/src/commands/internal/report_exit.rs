@@ -15,7 +15,7 @@ use crate::output;
 /// Options of `hearth report-exit`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// The node's data directory. Default: ./hearth if it has a node, or else that of the service and the app
+    /// The node's data directory. Default: hearth, if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Result as systemd names it: success, exit-code, signal, oom-kill, watchdog or timeout. With unknown, the

@@ -8,9 +8,9 @@ use clap::Args;
 use hearth_cluster::{Combination, HistoryFile, ValidatorHistory, combine};
 
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::output;
 use crate::progress::work;
+use crate::sudo::warn_after_sudo;
 use crate::verify_options::VerifyArguments;
 
 /// Options of `hearth keys combine`.

@@ -32,7 +32,7 @@ pub(super) struct BeaconArguments {
     /// Beacon node that shows the stake and the duties of the validators. Default: those in the settings
     #[arg(long, value_name = "URL")]
     pub(super) beacon_node: Vec<String>,
-    /// Data directory of a node on this computer, with its settings and clusters. Default: ./hearth if it has a node, or else that of the service and the app
+    /// Data directory of a node on this computer, with its settings and clusters. Default: hearth, if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     pub(super) data_dir: Option<PathBuf>,
 }

@@ -9,9 +9,9 @@ use hearth_ssv_owner::commands::{Change, OperatorId, parse_signature, read_proof
 
 use super::registration::{RegistrationArguments, Servers};
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::output;
 use crate::progress::work;
+use crate::sudo::warn_after_sudo;
 
 /// Options of `hearth ssv change`.
 #[derive(Args)]

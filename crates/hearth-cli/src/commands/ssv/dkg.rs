@@ -6,9 +6,9 @@ use clap::Args;
 use hearth_ssv_client::Connections;
 
 use super::registration::{RegistrationArguments, Servers};
-use crate::installation::warn_after_sudo;
 use crate::output;
 use crate::progress::work;
+use crate::sudo::warn_after_sudo;
 
 /// Options of `hearth ssv dkg`.
 #[derive(Args)]

@@ -50,7 +50,7 @@ pub(super) struct HandoverArguments {
     /// Split the keys without a beacon node, because no program has ever run these validators.
     #[arg(long, conflicts_with = "beacon_nodes")]
     never_ran: bool,
-    /// Data directory of a node on this computer, whose clusters must not have the validators. Default: ./hearth if it has a node, or else that of the service and the app
+    /// Data directory of a node on this computer, whose clusters must not have the validators. Default: hearth, if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
 }

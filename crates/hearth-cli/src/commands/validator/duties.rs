@@ -4,11 +4,14 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use clap::Args;
+use hearth_api::alerts::{Alert, Severity};
+use hearth_api::commands::AlertsRequest;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
 use hearth_api::view::ClusterView;
 use hearth_types::{DutyKind, ValidatorIndex};
 
+use crate::commands::status::alert_lines;
 use crate::node::which::{ClusterArguments, shown_number};
 use crate::node::{NodeArguments, asking};
 use crate::output;
@@ -16,6 +19,11 @@ use crate::output::print_json;
 use crate::words::{duty, moment, now_ms};
 
 const DEFAULT_LIMIT: u32 = 20;
+
+/// How many ended alerts are searched for the cause of a miss.
+const PAST_ALERTS: u32 = 20;
+/// An alert is only raised once its cause has lasted a while.
+const ALERT_DELAY_MS: u64 = 120_000;
 
 /// Options of `hearth validator duties`.
 #[derive(Args)]
@@ -50,15 +58,39 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         if arguments.node.json {
             print_json(&reply);
         } else {
-            let mut clusters = node.status(StatusRequest {}).await?.clusters;
+            let view = node.status(StatusRequest {}).await?;
+            let mut clusters = view.clusters.clone();
             clusters.retain(|cluster| wanted.is_none_or(|id| id == cluster.id));
             for wait in BTreeSet::from_iter(clusters.iter().filter_map(wait_line)) {
                 output::line(wait);
             }
             output::line(text(&reply, &clusters, arguments.misses, now_ms()));
+
+            // A duty only knows where it got stuck. The alerts of that time often know why.
+            let alerts = node.alerts(AlertsRequest { past: PAST_ALERTS }).await?;
+            let all = alerts.current.iter().chain(&alerts.past);
+            let related =
+                Vec::from_iter(all.filter(|alert| reply.duties.iter().any(|duty| may_explain(alert, duty))));
+            if !related.is_empty() {
+                output::line("\nAlerts at the time of these misses");
+                related.iter().for_each(|alert| output::line(alert_lines(&view, alert, now_ms())));
+            }
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+fn may_explain(alert: &Alert, duty: &DutyRecord) -> bool {
+    let is_same_cluster = alert.cluster.is_none_or(|cluster| cluster == duty.cluster);
+    is_same_cluster
+        && duty.mark() == Mark::Missed
+        && alert.severity != Severity::Info
+        && was_open_at(alert.since_ms, alert.resolved_ms, duty.due_ms)
+}
+
+fn was_open_at(since_ms: u64, resolved_ms: Option<u64>, due_ms: u64) -> bool {
+    due_ms >= since_ms.saturating_sub(ALERT_DELAY_MS)
+        && resolved_ms.is_none_or(|resolved_ms| due_ms <= resolved_ms)
 }
 
 /// Wait of a cluster, which explains its latest misses and the duties that the list lacks.
@@ -170,4 +202,22 @@ fn times(trace: &Trace) -> String {
     let shown: Vec<String> =
         stages.iter().filter_map(|(name, ms)| ms.map(|ms| format!("{name} {ms} ms"))).collect();
     if shown.is_empty() { String::new() } else { format!(" ({} after it was due)", shown.join(", ")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn alert_covers_the_duties_from_shortly_before_its_start_to_its_end() {
+        for (resolved_ms, due_ms, expected) in [
+            (Some(900_000), 479_999, false),
+            (Some(900_000), 480_000, true),
+            (Some(900_000), 900_000, true),
+            (Some(900_000), 900_001, false),
+            (None, 900_001, true),
+        ] {
+            assert_eq!(was_open_at(600_000, resolved_ms, due_ms), expected, "{due_ms}");
+        }
+    }
 }

@@ -9,7 +9,7 @@ use hearth_api::exit::{ExitDetail, ExitReply, ExitRequest, ExitStage};
 use hearth_types::ClusterId;
 
 use super::lookup::is_named;
-use crate::node::which::ClusterArguments;
+use crate::node::which::{ClusterArguments, Names};
 use crate::node::{Labels, NodeArguments, asking};
 use crate::output;
 use crate::output::print_json;
@@ -43,11 +43,12 @@ pub(super) async fn sign_in_cluster(
     let mut node = arguments.node.connect().await?;
     let cluster = if found.is_some() { found } else { arguments.which.of(&mut node).await? };
     let facts = node.cluster(ClusterRequest { cluster }).await?;
+    let names = Names::read(&mut node, Some(facts.cluster)).await?;
     if arguments.validators.is_empty() {
         if arguments.node.json {
             print_json(&facts.validators);
         } else {
-            output::line(table(&facts, &arguments.node.labels()));
+            output::line(table(&facts, &arguments.node.labels(), &names));
         }
         return Ok(ExitCode::SUCCESS);
     }
@@ -59,7 +60,7 @@ pub(super) async fn sign_in_cluster(
     };
     let ExitReply { nonce, .. } = node.exit(request(None)).await?;
     if !arguments.node.json {
-        output::line(consequences(&facts, &chosen));
+        output::line(consequences(&facts, &chosen, &names));
     }
     let phrase = match chosen.as_slice() {
         [one] => format!("exit {}", called(one)),
@@ -111,22 +112,48 @@ fn choose(all: &[ValidatorDetail], wanted: &[String]) -> anyhow::Result<Vec<Vali
     Ok(chosen)
 }
 
-fn table(facts: &ClusterReply, labels: &Labels) -> String {
+fn table(facts: &ClusterReply, labels: &Labels, names: &Names) -> String {
     let mut lines = vec![format!("  {:<12}{:<16}{}", "validator", "key", "state")];
     for validator in &facts.validators {
-        let state = state(validator, facts.needed);
+        let state = state(validator, facts.needed, names);
         let label = labels.after(&validator.pubkey);
         lines.push(format!("  {:<12}{:<16}{state}{label}", called(validator), validator.pubkey.abbreviated()));
+    }
+
+    let is_unsigned = |validator: &&ValidatorDetail| {
+        let waits_for_signatures = validator
+            .exit
+            .as_ref()
+            .is_none_or(|exit| exit.stage != ExitStage::OnChain && exit.stage != ExitStage::Released);
+        validator.stage == ValidatorStage::Active && validator.exit_ms.is_none() && waits_for_signatures
+    };
+    let open = Vec::from_iter(facts.validators.iter().filter(is_unsigned));
+    // Never suggest a validator that nobody has asked to exit.
+    match open.iter().find(|validator| validator.exit.is_some()) {
+        Some(requested) => lines.push(format!(
+            "\nIf you agree and haven't signed yet: hearth validator exit {}",
+            called(requested)
+        )),
+        None if !open.is_empty() => {
+            lines.push("\nTo exit one permanently: hearth validator exit VALIDATOR".into())
+        }
+        None => {}
     }
     lines.join("\n")
 }
 
 /// State of a validator. The chain comes first, because the withdrawal address can exit it too.
-fn state(validator: &ValidatorDetail, needed: u8) -> String {
+fn state(validator: &ValidatorDetail, needed: u8, names: &Names) -> String {
     match (validator.stage, validator.exit_ms, &validator.exit) {
         (ValidatorStage::Slashed, ..) => "slashed".into(),
         (ValidatorStage::Inactive, ..) if validator.paid_out => "exited, and its balance has left it".into(),
         (ValidatorStage::Inactive, ..) => "exited".into(),
+        (_, Some(exit_ms), _) if exit_ms <= now_ms() => {
+            format!(
+                "exiting: due at {}, but your beacon node still shows it as active",
+                moment(exit_ms, now_ms())
+            )
+        }
         (_, Some(exit_ms), _) => format!("exiting: it has duties until {}", moment(exit_ms, now_ms())),
         (.., Some(ExitDetail { stage: ExitStage::OnChain, .. })) => "exiting: the exit is on the chain".into(),
         (.., Some(ExitDetail { refusal: Some(reason), .. })) => {
@@ -136,7 +163,11 @@ fn state(validator: &ValidatorDetail, needed: u8) -> String {
             "exiting: the exit is signed, but not on the chain yet".into()
         }
         (.., Some(ExitDetail { operators, .. })) => {
-            format!("exit signed by {} of {needed} needed operators: {}", operators.len(), numbers(operators))
+            format!(
+                "exit signed by {} ({} of {needed} needed)",
+                names.all(operators.iter().copied()),
+                operators.len()
+            )
         }
         (ValidatorStage::Unknown, ..) => "unknown".into(),
         (ValidatorStage::NotDeposited, ..) => "not on the chain".into(),
@@ -145,11 +176,7 @@ fn state(validator: &ValidatorDetail, needed: u8) -> String {
     }
 }
 
-fn numbers(operators: &[u8]) -> String {
-    operators.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-}
-
-fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail]) -> String {
+fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail], names: &Names) -> String {
     let mut lines: Vec<String> = chosen
         .iter()
         .map(|validator| {
@@ -157,7 +184,7 @@ fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail]) -> String {
             let key = validator.pubkey.abbreviated();
             format!(
                 "Validator {name} ({key}): {}. Its balance goes to {}.",
-                state(validator, facts.needed),
+                state(validator, facts.needed, names),
                 validator.withdrawal_address
             )
         })

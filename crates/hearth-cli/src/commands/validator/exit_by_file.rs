@@ -51,7 +51,7 @@ pub(crate) enum Command {
 /// Key shares and beacon nodes.
 #[derive(Args)]
 pub(crate) struct NodeArguments {
-    /// Data directory of the node. Default: ./hearth if it has a node, or else that of the service and the app
+    /// Data directory of the node. Default: hearth, if it has a node, or else that of the service and the app
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Beacon node. Default: those in the settings

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_types::{ClusterId, ValidatorPubkey};
+use hearth_types::{ClusterId, Network, ValidatorPubkey};
 
 use super::{lookup, stake};
 use crate::commands::safe;
@@ -13,6 +13,10 @@ use crate::output;
 use crate::service::block_on;
 
 pub(super) fn run(arguments: stake::ForceExit, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    if let Some(chain_id) = arguments.network {
+        block_on(check_network(chain_id, node))??;
+    }
+
     // A file for Safe's own app works even if the members' nodes don't.
     let wants_safe_file = arguments.signing.wallet.safe.is_some();
     let shared_stake =
@@ -27,6 +31,23 @@ pub(super) fn run(arguments: stake::ForceExit, node: &NodeArguments) -> anyhow::
     );
     let signing = safe::Signing::new(&arguments.signing.wallet, arguments.signing.yes);
     asking(safe::propose_exit(node, cluster, signing))
+}
+
+/// A running node exits validators on its own network, where the same index is another validator.
+async fn check_network(chain_id: u64, node: &NodeArguments) -> Result<(), UiError> {
+    let mut client = match node.connect().await {
+        Err(error) if error.code == ErrorCode::NotRunning => return Ok(()),
+        connected => connected?,
+    };
+    let Some(followed) = client.status(StatusRequest {}).await?.network else { return Ok(()) };
+
+    if Network::public().any(|network| network.chain_id == chain_id && network.name == followed.name) {
+        return Ok(());
+    }
+    Err(UiError::value_refused(format!(
+        "Your node is on {}, but --network names another network. Remove that option, or stop the node first.",
+        followed.name
+    )))
 }
 
 /// The cluster with this validator, if its stake is shared.

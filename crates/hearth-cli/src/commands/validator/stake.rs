@@ -117,7 +117,7 @@ pub(crate) struct ForceExit {
     pub(super) subject: Subject,
     /// Network of the validator, such as mainnet or hoodi. Only used if your node isn't running.
     #[arg(long, value_name = "NAME", value_parser = chain_id)]
-    network: Option<u64>,
+    pub(super) network: Option<u64>,
     #[command(flatten)]
     pub(super) signing: Signing,
 }

@@ -94,10 +94,13 @@ async fn find_operators(arguments: &exit::Arguments, has_owner_options: bool) ->
         has_owner_options,
     };
     if let Route::Cluster(cluster) = choose_route(&facts)? {
-        if first == "all" && (has_ssv_validators(&view) || facts.failed_cluster.is_some()) {
+        let has_other_cluster = view.clusters.iter().filter(|cluster| cluster.has(Feature::Exits)).count() > 1;
+        let leaves_validators =
+            has_other_cluster || facts.failed_cluster.is_some() || has_ssv_validators(&view);
+        if first == "all" && cluster.is_some() && leaves_validators {
             output::warnings(&[
-                "This only exits one cluster's validators. You also have validators with SSV operators or in a cluster \
-                 that isn't running, and they stay active. To see them: hearth status"
+                "This only exits one cluster's validators. Your validators in another cluster or with SSV operators \
+                 stay active. To see them: hearth status"
                     .to_owned(),
             ]);
         }

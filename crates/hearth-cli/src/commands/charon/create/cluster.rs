@@ -18,9 +18,9 @@ use super::cluster_options::ClusterOptionArguments;
 use super::copies::CopyCheck;
 use crate::commands::cluster::moved_keys::Choice;
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::output;
 use crate::progress::work;
+use crate::sudo::warn_after_sudo;
 use crate::verify_options::ExecutionClientArgument;
 
 /// Default number of operators.

@@ -8,8 +8,8 @@ use hearth_cluster::{Identity, create_identity, read_identity};
 
 use crate::data_folder::{cluster_folder, data_folder, new_folder};
 use crate::given::path;
-use crate::installation::warn_after_sudo;
 use crate::output;
+use crate::sudo::warn_after_sudo;
 
 const NODE_KEY: &str = "charon-enr-private-key";
 
@@ -37,6 +37,7 @@ pub(crate) struct ShowArguments {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let folder = new_folder(arguments.data_dir.as_deref())?;
+    crate::practice::refuse_real_keys(&folder)?;
     warn_after_sudo(&folder);
     let Identity { path, enr, .. } = create_identity(&folder)?;
     output::verbatim(&enr);

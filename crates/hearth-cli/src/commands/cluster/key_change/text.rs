@@ -10,8 +10,7 @@ use crate::output::{self, plain};
 use crate::plan_text::{PlanText, lido_of, plan_text};
 
 /// Follows [`announcement`] for a new operator.
-const TURN_OFF: &str =
-    "To turn this off later, set explain-duties to \"never\", and run: hearth config privacy --stop all";
+const TURN_OFF: &str = "To turn this off later, run `hearth config set explain-duties never` and `hearth config privacy --stop all`.";
 
 /// For the organizer to pass on. The friends may not have updated yet.
 const HOW_TO_JOIN: &str = "They open it in the app, or run: hearth cluster join 'LINK'\n\
@@ -233,11 +232,14 @@ pub(in crate::commands::cluster) fn invitation(seat: &FormingSeat) -> String {
 fn unreachable_organizer(forming: &Forming) -> String {
     let mut lines = vec![reach::text(Some(&forming.reach))];
     if forming.reach.remedy.is_some() {
-        lines.push("Do this in another terminal, and the invitations will appear here.".to_owned());
+        lines.push(
+            "The invitations will appear here once that's fixed. Use another terminal for any commands."
+                .to_owned(),
+        );
     }
     if let Some(port) = reach::port_to_forward(forming) {
         lines.push(port);
-        lines.push("  Then start over with --address HOST:PORT, after: hearth cluster cancel".to_owned());
+        lines.push("  If you know an address at which your friends can reach it, start over with --address HOST:PORT, after: hearth cluster cancel".to_owned());
     }
     lines.join("\n")
 }

@@ -2,33 +2,60 @@
 
 use std::path::{Path, PathBuf};
 
-pub(super) const ROOT: u32 = 0;
+pub(crate) const ROOT: u32 = 0;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Account {
-    pub(super) uid: u32,
-    pub(super) name: String,
+    pub(crate) uid: u32,
+    pub(crate) name: String,
     pub(crate) home: PathBuf,
 }
 
 impl Account {
-    pub(super) fn with_uid(uid: u32) -> Option<Self> {
+    pub(crate) fn with_uid(uid: u32) -> Option<Self> {
         from_variables().into_iter().chain(all()).find(|account| account.uid == uid)
     }
 
     /// False for most system accounts, and for the user of a container image.
-    pub(super) fn owns_home(&self) -> bool {
+    pub(crate) fn owns_home(&self) -> bool {
         owner_of(&self.home) == Some(self.uid)
     }
 }
 
+/// The user who became root, if this process looks for their nodes.
+pub(crate) fn caller() -> Option<Account> {
+    elevated_user().filter(|user| users().contains(user))
+}
+
+/// The users whose node root could mean: the one who became root, or else everyone. Empty for any other process.
+pub(crate) fn users() -> Vec<Account> {
+    if !is_root() {
+        return Vec::new();
+    }
+
+    let accounts = all();
+    let caller = elevated_user();
+    // A home directory that belongs to no account is a deliberately separate installation, such as that of a test.
+    let home = std::env::home_dir();
+    if !accounts.iter().chain(&caller).any(|account| Some(&account.home) == home.as_ref()) {
+        return Vec::new();
+    }
+
+    match caller {
+        Some(caller) => vec![caller],
+        // Root's systemd service means its own node.
+        None if std::env::var_os("INVOCATION_ID").is_some() => Vec::new(),
+        None => accounts.into_iter().filter(|account| account.uid != ROOT && account.owns_home()).collect(),
+    }
+}
+
 /// The user who became root with sudo, doas or su.
-pub(super) fn elevated_user() -> Option<Account> {
+pub(crate) fn elevated_user() -> Option<Account> {
     from_variables().or_else(from_login)
 }
 
 /// The accounts in `/etc/passwd`.
-pub(super) fn all() -> Vec<Account> {
+pub(crate) fn all() -> Vec<Account> {
     let text = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
     text.lines().filter_map(parse).collect()
 }
@@ -65,22 +92,22 @@ fn from_login() -> Option<Account> {
 }
 
 #[cfg(unix)]
-pub(super) fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
 #[cfg(unix)]
-pub(super) fn owner_of(path: &Path) -> Option<u32> {
+pub(crate) fn owner_of(path: &Path) -> Option<u32> {
     path.metadata().ok().as_ref().map(std::os::unix::fs::MetadataExt::uid)
 }
 
 /// On Windows, an elevated process keeps its user.
 #[cfg(not(unix))]
-pub(super) const fn is_root() -> bool {
+pub(crate) const fn is_root() -> bool {
     false
 }
 
 #[cfg(not(unix))]
-pub(super) const fn owner_of(_: &Path) -> Option<u32> {
+pub(crate) const fn owner_of(_: &Path) -> Option<u32> {
     None
 }
