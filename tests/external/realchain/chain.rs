@@ -16,10 +16,8 @@ use crate::realchain::wallet::DEPOSIT_CONTRACT;
 
 /// Validators that Prysm's validator client runs. They finalize the chain alone.
 pub(crate) const FILLERS: usize = 44;
-pub(crate) const CHAIN_ID: u64 = 3_735_928;
-/// Id of the quick chain. The other one is also that of a rehearsal, where only practice wallets
-/// share a stake.
-pub(crate) const QUICK_CHAIN_ID: u64 = 32_382;
+/// Differs from the practice network's ID, where Hearth would use practice wallets.
+pub(crate) const CHAIN_ID: u64 = 32_382;
 pub(crate) const SLOTS: u64 = 32;
 /// Ports of the first pair of clients. Those of the second pair are 100 higher.
 pub(crate) const BEACON_PORT: u16 = 3_500;
@@ -59,22 +57,12 @@ enum Kind {
     Quick,
 }
 
-impl Kind {
-    const fn id(self) -> u64 {
-        match self {
-            Self::Usual => CHAIN_ID,
-            Self::Quick => QUICK_CHAIN_ID,
-        }
-    }
-}
-
 pub(crate) struct Chain {
     /// Running programs by name: `validator`, and `geth` and `beacon` with the number of their
     /// pair.
     running: BTreeMap<String, Running>,
     pub(crate) programs: PathBuf,
     pub(crate) folder: PathBuf,
-    id: u64,
     starts: usize,
     pub(crate) genesis_ms: u64,
     pub(crate) slot_ms: u64,
@@ -99,7 +87,6 @@ fn configuration(genesis_time: u64, seconds: u64, kind: Kind) -> String {
             &GENESIS_FORK_VERSION[4..]
         )
     };
-    let id = kind.id();
     let preset =
         if kind == Kind::Quick { "SLOTS_PER_EPOCH: 8\nMAX_SEED_LOOKAHEAD: 1\n" } else { "" };
     // Short waits for exits and withdrawals, and enough churn for consolidations. Lighthouse has no
@@ -108,7 +95,8 @@ fn configuration(genesis_time: u64, seconds: u64, kind: Kind) -> String {
         "PRESET_BASE: mainnet\nCONFIG_NAME: devnet\nTERMINAL_TOTAL_DIFFICULTY: 0\nBLOB_SCHEDULE: []\n\
          MIN_GENESIS_TIME: {genesis_time}\nGENESIS_DELAY: 0\nMIN_GENESIS_ACTIVE_VALIDATOR_COUNT: 1\n\
          SECONDS_PER_SLOT: {seconds}\nSLOT_DURATION_MS: {seconds}000\nSECONDS_PER_ETH1_BLOCK: {seconds}\n\
-         DEPOSIT_CHAIN_ID: {id}\nDEPOSIT_NETWORK_ID: {id}\nDEPOSIT_CONTRACT_ADDRESS: {DEPOSIT_CONTRACT}\n\
+         DEPOSIT_CHAIN_ID: {CHAIN_ID}\nDEPOSIT_NETWORK_ID: {CHAIN_ID}\n\
+         DEPOSIT_CONTRACT_ADDRESS: {DEPOSIT_CONTRACT}\n\
          SHARD_COMMITTEE_PERIOD: 1\nMIN_VALIDATOR_WITHDRAWABILITY_DELAY: 1\nETH1_FOLLOW_DISTANCE: 8\n\
          MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA: 512000000000\nMAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT: 256000000000\n\
          INACTIVITY_SCORE_BIAS: 4\nINACTIVITY_SCORE_RECOVERY_RATE: 16\nEJECTION_BALANCE: 16000000000\n\
@@ -168,7 +156,6 @@ impl Chain {
             running: BTreeMap::new(),
             programs,
             folder: folder.to_owned(),
-            id: kind.id(),
             starts: 0,
             genesis_ms: genesis_time * 1_000,
             slot_ms: seconds * 1_000,
@@ -187,7 +174,7 @@ impl Chain {
         chain.output(&generate);
         genesis::complete_execution(
             &folder.join("genesis.json"),
-            chain.id,
+            CHAIN_ID,
             &chain.output("geth --dev dumpgenesis"),
         );
         if kind == Kind::Quick {
@@ -274,10 +261,10 @@ impl Chain {
         std::fs::write(self.folder.join("geth.toml"), self.geth_peers())
             .expect("the folder is ours");
         let line = format!(
-            "geth --config geth.toml --datadir geth{pair} --networkid {} --syncmode full --nodiscover --bootnodes= --nat none \
-             --port {peers} --ipcdisable --cache 256 --http --http.port {http} --ws --ws.port {http} --rpc.txfeecap 0 \
-             --authrpc.port {engine} --authrpc.jwtsecret jwt.hex",
-            self.id
+            "geth --config geth.toml --datadir geth{pair} --networkid {CHAIN_ID} --syncmode full \
+             --nodiscover --bootnodes= --nat none --port {peers} --ipcdisable --cache 256 --http \
+             --http.port {http} --ws --ws.port {http} --rpc.txfeecap 0 --authrpc.port {engine} \
+             --authrpc.jwtsecret jwt.hex"
         );
         self.run(format!("geth{pair}"), &line, || {
             std::net::TcpStream::connect(("127.0.0.1", engine)).is_ok()

@@ -10,7 +10,7 @@ use hearth_tests::LogsOfFailure;
 use hearth_types::Wei;
 use serde_json::json;
 
-use crate::realchain::chain::{CHAIN_ID, EXECUTION_PORT, QUICK_CHAIN_ID, validator};
+use crate::realchain::chain::{EXECUTION_PORT, validator};
 use crate::realchain::deposit::test_backups;
 use crate::realchain::http::{call, items, quantity};
 use crate::realchain::life::{OPERATORS, network_options};
@@ -205,7 +205,7 @@ fn restore(friends: &mut Friends) {
         let words = folder.join("words").display().to_string();
         let line = format!(
             "backup restore {words}{member}.backup --passphrase-file {words} --yes {}",
-            network_options().replace(&CHAIN_ID.to_string(), &QUICK_CHAIN_ID.to_string())
+            network_options()
         );
         let told = friends.until("hearth backup restore", |friends| {
             match friends.life.ask(member, &line) {

@@ -19,7 +19,7 @@ const MARGIN: usize = 16;
 const LINE_HEIGHT: usize = 22;
 const BAR_HEIGHT: usize = 14;
 const PANEL_WIDTH: usize = 400;
-const LABEL_WIDTH: usize = 160;
+const LABEL_WIDTH: usize = 175;
 const LONGEST_BAR: f64 = 180.0;
 
 const HEARTH_COLOR: &str = "#d9622b";

@@ -8,7 +8,7 @@ use hearth_tests::{GENESIS_FORK_VERSION, Running, TIMEOUT, hearth, output_text};
 use hearth_types::typed::checksum_address;
 use serde_json::{Value, json};
 
-use crate::realchain::chain::{BEACON_PORT, Chain, EXECUTION_PORT, QUICK_CHAIN_ID};
+use crate::realchain::chain::{BEACON_PORT, CHAIN_ID, Chain, EXECUTION_PORT};
 use crate::realchain::http::{bytes, call, quantity};
 use crate::realchain::life::{Life, OPERATORS};
 use crate::realchain::wallet::{account_key, transact_as};
@@ -51,7 +51,7 @@ impl Friends {
             let home = folder.path().join(format!("node{member}"));
             let settings = format!(
                 "map-ports = false\n[testnet]\nname = \"devnet\"\nfork-version = \"{GENESIS_FORK_VERSION}\"\n\
-                 chain-id = {QUICK_CHAIN_ID}\ngenesis-timestamp = 1\n"
+                 chain-id = {CHAIN_ID}\ngenesis-timestamp = 1\n"
             );
             std::fs::create_dir(&home).expect("the folder is ours");
             std::fs::write(home.join("settings.toml"), settings).expect("the folder is ours");
