@@ -456,6 +456,15 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         false,
         &["--split-validators", &known.to_string(), "was skipped"],
     );
+
+    // A failed attempt to join another cluster doesn't get in the way.
+    let maya = &mut lobby.all[1];
+    let withdrawn = maya.invites(maya.plan(1)).await;
+    assert_ends(maya.create("--cancel"), true, &["Invitation canceled."]);
+    let sam = &mut lobby.all[0];
+    sam.takes(&withdrawn[0]).await.expect("only the organizer knows that it's withdrawn");
+    sam.sees("that nobody responds", |forming| forming.trouble.is_some()).await;
+
     sam.create(&split_of_the_manual()).wait_for("hearth://join/");
     let planned = sam.sees("the plan", |_| true).await.plan;
     assert_eq!((planned.split, planned.withdrawal_address), (vec![known], BURN_ADDRESS.to_owned()));

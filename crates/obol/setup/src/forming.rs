@@ -96,7 +96,14 @@ pub struct FormingHandle {
 }
 
 /// An order with the channel for its reply.
-type PendingOrder = (LobbyOrder, oneshot::Sender<Result<FormingReply, UiError>>);
+type PendingOrder = (LobbyOrder, oneshot::Sender<Result<LobbyState, UiError>>);
+
+/// The lobby after an order has been carried out.
+struct LobbyState {
+    shown: FormingReply,
+    /// See [`is_in_use`].
+    is_in_use: bool,
+}
 
 /// A request to the lobby task.
 ///
@@ -169,6 +176,10 @@ impl FormingHandle {
 
     /// Executes a request and returns the new state.
     pub async fn order(&self, order: LobbyOrder) -> Result<FormingReply, UiError> {
+        Ok(self.state_after(order).await?.shown)
+    }
+
+    async fn state_after(&self, order: LobbyOrder) -> Result<LobbyState, UiError> {
         self.orders.request(|reply| (order, reply)).await?
     }
 
@@ -180,9 +191,9 @@ impl FormingHandle {
         request: &OpenKeystoresRequest,
         check: impl FnOnce(Vec<ValidatorPubkey>) -> F,
     ) -> Result<OpenKeystoresReply, UiError> {
-        let shown = self.order(LobbyOrder::Show(None)).await?;
-        let planned = match shown.forming {
-            Some(forming) if forming.formed.is_none() => forming.plan.split,
+        let lobby = self.state_after(LobbyOrder::Show(None)).await?;
+        let planned = match lobby.shown.forming {
+            Some(forming) if lobby.is_in_use => forming.plan.split,
             _ => Vec::new(),
         };
         let opened = keystores::open(request, planned).await?;
@@ -195,16 +206,15 @@ impl FormingHandle {
         let folder = absolute(&request.folder)?.display().to_string();
         let origin = KeysToRemove { folder, validators: reply.validators.clone() };
         let keystores = Keystores { keys: opened.keys.into(), origin };
-        let forming = self.order(LobbyOrder::OfferKeys(keystores.clone())).await?.forming;
+        let lobby = self.state_after(LobbyOrder::OfferKeys(keystores.clone())).await?;
 
         // The request contains the password, so it's only kept if keystores remain to be decrypted.
         let request = if opened.others.is_empty() { None } else { Some(request.clone()) };
         let opened_folder = OpenedFolder { keystores, request };
 
-        // An open lobby has now taken the keys that it needs. Otherwise they wait for the next
-        // plan.
-        let has_open_lobby = forming.is_some_and(|forming| forming.formed.is_none());
-        self.opened.set(if has_open_lobby { None } else { Some(opened_folder) });
+        // A lobby that's in use has now taken the keys that it needs. Otherwise they wait for the
+        // next plan.
+        self.opened.set(if lobby.is_in_use { None } else { Some(opened_folder) });
         Ok(reply)
     }
 
@@ -358,9 +368,12 @@ async fn run_lobby(
                 let qr_code_seat = if let LobbyOrder::Show(seat) = order { seat } else { None };
                 let outcome = Box::pin(execute(&resources, &mut current, order)).await;
                 let forming = || current.as_ref().map(|lobby| lobby.show(qr_code_seat));
-                let shown = outcome.map(|()| FormingReply { forming: forming() });
+                let state = outcome.map(|()| LobbyState {
+                    shown: FormingReply { forming: forming() },
+                    is_in_use: current.as_ref().is_some_and(is_in_use),
+                });
                 // The caller may have disconnected.
-                let _unheard = reply.send(shown);
+                let _unheard = reply.send(state);
             }
             event = next_event => if let Some(lobby) = &mut current {
                 lobby.handle_event(event, &resources).await;
@@ -566,18 +579,23 @@ fn require_lobby(current: &mut Option<Lobby>) -> Result<&mut Lobby, UiError> {
     current.as_mut().ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("forming.none")))
 }
 
-/// Checks that a new lobby may be opened. Fails if another cluster is still being formed. A failed
-/// attempt to join doesn't count, and gives up its connection and port here.
+/// Whether a cluster is still being formed in this lobby. A failed attempt to join doesn't count.
+fn is_in_use(lobby: &Lobby) -> bool {
+    !lobby.is_formed() && !lobby.is_failed_attempt()
+}
+
+/// Checks that a new lobby may be opened, and fails if the current one is in use. A failed attempt
+/// to join gives up its connection and port here.
 async fn make_room(current: &mut Option<Lobby>) -> Result<(), UiError> {
     match current {
+        Some(lobby) if is_in_use(lobby) => Err(UiError {
+            remedy: text!("forming.finishFirst"),
+            ..UiError::because(ErrorCode::NotReady, text!("forming.other"))
+        }),
         Some(lobby) if lobby.is_failed_attempt() => {
             lobby.release_network().await;
             Ok(())
         }
-        Some(lobby) if !lobby.is_formed() => Err(UiError {
-            remedy: text!("forming.finishFirst"),
-            ..UiError::because(ErrorCode::NotReady, text!("forming.other"))
-        }),
         _ => Ok(()),
     }
 }
