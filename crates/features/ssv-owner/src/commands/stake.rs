@@ -10,14 +10,16 @@ use std::fmt;
 use std::path::Path;
 
 use hearth_api::lido::Lido;
+use hearth_beacon::{PendingDeposit, ValidatorStake};
 use hearth_files::read;
 use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_text::text;
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{ExecutionAddress, SsvNetwork, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, ForkVersion, Root, SsvNetwork, ValidatorPubkey};
 use serde::Deserialize;
 
 use super::duties::{DutiesError, connect};
+use super::survey::withdrawal_address;
 
 /// The least stake that the contract counts for a validator, in ETH.
 const MIN_ETH: u64 = 32;
@@ -251,32 +253,46 @@ async fn read_chain(
     beacon_nodes: &[String],
     network: SsvNetwork,
 ) -> Result<(FundsByValidator, bool), DutiesError> {
-    let (nodes, _) = connect(beacon_nodes, network).await?;
+    let (nodes, spec) = connect(beacon_nodes, network).await?;
+    let genesis = spec.forks.forks().first().map(|fork| fork.version);
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
     let pending = nodes.pending_deposits(validators).await?;
     let has_queue = pending.is_some();
     let pending = pending.unwrap_or_default();
 
+    let stakes = nodes.stakes(validators).await?;
+    Ok((funds_on_chain(&stakes, &pending.requested, genesis), has_queue))
+}
+
+/// Adds up each validator's balance and pending deposits.
+fn funds_on_chain(
+    stakes: &[ValidatorStake],
+    pending: &[PendingDeposit],
+    genesis: Option<ForkVersion>,
+) -> FundsByValidator {
+    let compounds = |credentials: Root| credentials.as_bytes().first() == Some(&COMPOUNDING_PREFIX);
+
     let mut all = FundsByValidator::new();
-    for stake in nodes.stakes(validators).await? {
-        let compounds =
-            stake.withdrawal_credentials.as_bytes().first() == Some(&COMPOUNDING_PREFIX);
-        let is_lidos = has_vault(stake.withdrawal_credentials.as_bytes());
-        all.insert(
-            stake.pubkey,
-            Funds { gwei: stake.balance.get(), compounds, has_started: !stake.waiting, is_lidos },
-        );
+    for stake in stakes {
+        let funds = all.entry(stake.pubkey).or_default();
+        funds.add(stake.balance.get(), compounds(stake.withdrawal_credentials));
+        funds.has_started = !stake.waiting;
     }
 
     let known: BTreeSet<_> = all.keys().copied().collect();
-    for deposit in pending.requested {
+    for deposit in pending {
         // The chain ignores the credentials in a deposit for a validator that it knows.
-        let compounds = deposit.withdrawal_credentials.as_bytes().first()
-            == Some(&COMPOUNDING_PREFIX)
-            && !known.contains(&deposit.pubkey);
+        let compounds =
+            compounds(deposit.withdrawal_credentials) && !known.contains(&deposit.pubkey);
         all.entry(deposit.pubkey).or_default().add(deposit.amount.get(), compounds);
     }
-    Ok((all, has_queue))
+
+    for (validator, funds) in &mut all {
+        let address =
+            genesis.and_then(|genesis| withdrawal_address(validator, stakes, pending, genesis));
+        funds.is_lidos = address.and_then(Lido::by_vault).is_some();
+    }
+    all
 }
 
 /// Reads the deposit file next to the key shares. Returns `None` if it's missing or invalid.
@@ -314,7 +330,10 @@ pub(super) fn has_vault(credentials: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::lido::LIDO;
+
     use super::*;
+    use crate::commands::survey::tests::queued_deposit;
 
     const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
 
@@ -350,6 +369,25 @@ mod tests {
                 unread: None,
             };
             assert_eq!(stakes.validator_stake(&VALIDATOR).map(|(eth, _)| eth), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn first_valid_deposit_decides_whether_a_queued_validator_is_lidos() {
+        let [genesis, other_chain] = [1, 2].map(|byte| ForkVersion::new([byte; 4]));
+        let vault = LIDO[0].vault.parse().unwrap();
+        let lido = queued_deposit(vault, genesis);
+        let invalid = queued_deposit(vault, other_chain);
+        let other = queued_deposit(ExecutionAddress::new([1; 20]), genesis);
+
+        for (name, queue, expected) in [
+            ("Lido's deposit", &[lido][..], true),
+            ("a top-up that names another address", &[lido, other], true),
+            ("a top-up that names the vault", &[other, lido], false),
+            ("an invalid first deposit", &[invalid, other], false),
+        ] {
+            let funds = funds_on_chain(&[], queue, Some(genesis));
+            assert_eq!(funds[&lido.pubkey].is_lidos, expected, "{name}");
         }
     }
 

@@ -407,7 +407,7 @@ fn is_paid(
 
 /// The last 20 bytes of the withdrawal credentials that a validator has, or will get from its
 /// first queued deposit with a valid signature.
-fn withdrawal_address(
+pub(super) fn withdrawal_address(
     key: &ValidatorPubkey,
     stakes: &[ValidatorStake],
     pending: &[PendingDeposit],
@@ -441,38 +441,36 @@ fn created_validators(stakes: &[ValidatorStake]) -> CreatedValidators {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use hearth_api::stake::{RequestStage, StakeKind};
 
     use super::*;
 
-    #[test]
-    fn first_deposit_with_a_valid_signature_sets_the_address_while_it_waits() {
+    /// A queued deposit of 1 ETH, always for the same validator.
+    pub(crate) fn queued_deposit(to: ExecutionAddress, signed_for: ForkVersion) -> PendingDeposit {
         let key = hearth_crypto::SecretKey::from_bytes(&[9; 32]).unwrap();
         let pubkey = ValidatorPubkey::new(key.public_key().to_bytes());
+        let credentials = hearth_obol::cluster::withdrawal_credentials(&to, false);
+        let amount = hearth_types::Gwei::new(1_000_000_000);
+        let message =
+            hearth_types::DepositMessage { pubkey, withdrawal_credentials: credentials, amount };
+        PendingDeposit {
+            pubkey,
+            withdrawal_credentials: hearth_types::Root::new(credentials),
+            amount,
+            signature: key.sign(&message.signing_root(signed_for)).to_bytes(),
+            slot: hearth_types::Slot::new(1),
+            place: 1,
+        }
+    }
+
+    #[test]
+    fn first_deposit_with_a_valid_signature_sets_the_address_while_it_waits() {
         let genesis = ForkVersion::new([1; 4]);
-        let deposit = |to: u8, signed_for: ForkVersion| {
-            let credentials = hearth_obol::cluster::withdrawal_credentials(
-                &ExecutionAddress::new([to; 20]),
-                false,
-            );
-            let amount = hearth_types::Gwei::new(1_000_000_000);
-            let message = hearth_types::DepositMessage {
-                pubkey,
-                withdrawal_credentials: credentials,
-                amount,
-            };
-            PendingDeposit {
-                pubkey,
-                withdrawal_credentials: hearth_types::Root::new(credentials),
-                amount,
-                signature: key.sign(&message.signing_root(signed_for)).to_bytes(),
-                slot: hearth_types::Slot::new(1),
-                place: 1,
-            }
-        };
+        let deposit = |to, signed_for| queued_deposit(ExecutionAddress::new([to; 20]), signed_for);
         let queue =
             [deposit(1, ForkVersion::new([2; 4])), deposit(2, genesis), deposit(3, genesis)];
+        let pubkey = queue[0].pubkey;
         assert_eq!(
             withdrawal_address(&pubkey, &[], &queue, genesis),
             Some(ExecutionAddress::new([2; 20]))
