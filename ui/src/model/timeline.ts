@@ -1,7 +1,7 @@
 // Arranges duties in a grid for the timeline. Each column is a slot, and each row is either a validator or a "family"
 // of related kinds of duty.
 
-import type { DutyKind, DutyRecord, NetworkView } from "$api";
+import type { DutiesReply, DutyKind, DutyRecord, NetworkView } from "$api";
 
 import { epochOf } from "../lib/format";
 import type { DutyPlace } from "../lib/router";
@@ -102,6 +102,15 @@ export function foremost(duties: readonly DutyRecord[]): DutyRecord | null {
 
 export function findDuty(duties: readonly DutyRecord[], place: DutyPlace): DutyRecord | null {
   return duties.find(({ slot, kind }) => slot === place.slot && kind === place.kind) ?? null;
+}
+
+/**
+ * The slot before which the next page of duties begins, or `null` if there are no more. A page can end in the middle of
+ * a slot's duties, so the next page includes that slot again.
+ */
+export function nextPageBefore({ duties, more }: DutiesReply): string | null {
+  const last = duties.at(-1);
+  return more && last !== undefined ? String(BigInt(last.slot) + 1n) : null;
 }
 
 /** Validators of the duties, sorted. */

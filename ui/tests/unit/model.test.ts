@@ -12,7 +12,7 @@ import { dutiesCsv } from "../../src/model/csv";
 import { applyEvent, isStale, noConnection, shownHealth } from "../../src/model/connection";
 import { amountIn, stakesIn } from "../../src/model/currency";
 import { reachText, extendedCount } from "../../src/model/signing-history";
-import { findDuty, foremost, timeline } from "../../src/model/timeline";
+import { findDuty, foremost, nextPageBefore, timeline } from "../../src/model/timeline";
 import { steps } from "../../src/model/trace";
 import { visible } from "../../src/model/visible";
 import {
@@ -133,6 +133,12 @@ describe("the timeline", () => {
     const placed = lines.rows.flatMap((_, row) => lines.columns.flatMap((_, column) => lines.at(row, column)));
     expect(placed).toHaveLength(duties.length);
     expect(findDuty(duties, missed)).toBe(missed);
+  });
+
+  test("starts the next page with the slot in which this one was cut", () => {
+    const page = [{ ...sent, slot: "100" }];
+    expect(nextPageBefore({ duties: page, more: true })).toBe("101");
+    expect(nextPageBefore({ duties: page, more: false })).toBeNull();
   });
 
   test("draws only the visible ones of 10,000 columns", () => {

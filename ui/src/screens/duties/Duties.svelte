@@ -17,7 +17,7 @@
   import { fingerprint } from "../../model/chain";
   import { percent } from "../../model/chart";
   import { DutyHistory } from "../../model/duty-history.svelte";
-  import { findDuty, timeline, validatorsOf, type RowsBy } from "../../model/timeline";
+  import { findDuty, nextPageBefore, timeline, validatorsOf, type RowsBy } from "../../model/timeline";
   import DutiesPlot from "./DutiesPlot.svelte";
   import DutyDrawer from "./DutyDrawer.svelte";
   import Legend from "./Legend.svelte";
@@ -88,8 +88,7 @@
     updateRoute({ duty: { slot, kind } });
   }
 
-  /** The slot at which the next page of older duties begins, or `null` if there are no more. */
-  const olderPageSlot = $derived(dutiesQuery.latest?.more === true ? (duties?.at(-1)?.slot ?? null) : null);
+  const olderPageSlot = $derived(dutiesQuery.latest === null ? null : nextPageBefore(dutiesQuery.latest));
   const pageNote = $derived(before === null ? null : t("duties.before", { slot: grouped(before) }));
 </script>
 

@@ -7,6 +7,7 @@ use hearth_api::commands::{
     ExplainDutyRequest, HistoryReply, HistoryRequest, PerformanceReply, PerformanceRequest,
     TrendsReply, TrendsRequest, WatchReply, WatchRequest, WhatIfReply, WhatIfRequest,
 };
+use hearth_api::duty::DutyRecord;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::feature::Feature;
 use hearth_history::DutyHistory;
@@ -44,18 +45,12 @@ impl DutyCommands for DutyHandler {
             return self.status_queries.request(|reply| StatusQuery::Duties(request, reply)).await;
         };
 
-        let mut duties = self
+        let pending = self
             .status_queries
             .request(|reply| StatusQuery::Pending(request.clone(), reply))
             .await?;
         let stored = history.duties(request.clone()).await?;
-
-        let limit = usize::try_from(request.limit.unwrap_or(u32::MAX)).unwrap_or(usize::MAX);
-        let pending = duties.len();
-        duties.extend(stored.duties);
-        // Cut the page down to `limit`, but never drop a pending duty.
-        duties.truncate(limit.max(pending));
-        Ok(DutiesReply { duties, more: stored.more })
+        Ok(page(pending, stored, request.limit))
     }
 
     async fn explain_duty(&self, request: ExplainDutyRequest) -> Result<ExplainDutyReply, UiError> {
@@ -135,6 +130,64 @@ impl DutyHandler {
         match self.clusters.running(cluster, Feature::LiveDrills) {
             Ok(handles) => handles.absence.drill_times().await,
             Err(_) => Ok(Vec::new()),
+        }
+    }
+}
+
+/// Puts the pending duties before the stored ones, and cuts the list down to `limit`. A pending
+/// duty is never cut.
+fn page(mut pending: Vec<DutyRecord>, stored: DutiesReply, limit: Option<u32>) -> DutiesReply {
+    // A duty that finished between the two reads is in both lists.
+    let key = |duty: &DutyRecord| (duty.cluster, duty.slot, duty.kind);
+    pending.retain(|duty| stored.duties.iter().all(|other| key(other) != key(duty)));
+
+    let limit = limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
+    let length = limit.max(pending.len());
+    let mut duties = pending;
+    duties.extend(stored.duties);
+
+    let more = stored.more || duties.len() > length;
+    duties.truncate(length);
+    DutiesReply { duties, more }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::duty::{DutyOutcome, Trace};
+    use hearth_types::{DutyKind, Slot};
+
+    use super::*;
+
+    fn attestations(slots: &[u64]) -> Vec<DutyRecord> {
+        let attestation = |slot: &u64| DutyRecord {
+            cluster: ClusterId::new([1; 32]),
+            slot: Slot::new(*slot),
+            kind: DutyKind::Attester,
+            due_ms: 0,
+            validator_count: 1,
+            validators: Vec::new(),
+            trace: Trace::default(),
+            leader: None,
+            round: None,
+            signers: Vec::new(),
+            outcome: DutyOutcome::Sent,
+            on_chain: None,
+        };
+        slots.iter().map(attestation).collect()
+    }
+
+    #[test]
+    fn page_lists_each_duty_once_and_says_when_it_was_cut() {
+        for (pending, stored, limit, listed, more) in [
+            (&[3][..], &[2, 1][..], None, &[3, 2, 1][..], false),
+            (&[3], &[2, 1], Some(3), &[3, 2, 1], false),
+            (&[3], &[2, 1], Some(2), &[3, 2], true),
+            (&[3, 2], &[1], Some(1), &[3, 2], true),
+            (&[3, 2], &[2, 1], Some(3), &[3, 2, 1], false),
+        ] {
+            let stored = DutiesReply { duties: attestations(stored), more: false };
+            let page = page(attestations(pending), stored, limit);
+            assert_eq!((page.duties, page.more), (attestations(listed), more));
         }
     }
 }
