@@ -19,8 +19,8 @@
     void keysQuery.ask({ cluster: id });
     void clusterQuery.ask({ cluster: id });
   });
-  /** Whether the user has tested a backup. It's also true while loading, when `latest` is `null`. */
-  const hasTestedBackup = $derived(keysQuery.latest?.practised_ms !== null);
+  /** Whether the user has tested a backup. It's also true while loading, so that the checklist doesn't flash up. */
+  const hasTestedBackup = $derived(keysQuery.error === null && keysQuery.latest?.practised_ms !== null);
 </script>
 
 {#if !hasTestedBackup || cluster.seats.some((seat) => !hasBackup(seat) || !isSame(seat) || preventsDeposit(seat))}
