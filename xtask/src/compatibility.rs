@@ -30,6 +30,8 @@ struct Group {
     options: &'static [&'static str],
     /// Slot in which the operators begin to sign. Each later one needs both versions.
     first_slot: u64,
+    /// Slots after a restart in which an operator may still sit out an attestation.
+    sit_out_slots: u64,
     /// One operator of each version.
     stops: [Stop; 2],
 }
@@ -40,6 +42,7 @@ const CLUSTER: Group = Group {
     name: "cluster",
     options: &["--validators", "4", "--slots-per-epoch", "4"],
     first_slot: 0,
+    sit_out_slots: 1,
     stops: [Stop { operator: 2, from: 3, until: 5 }, Stop { operator: 3, from: 12, until: 14 }],
 };
 
@@ -48,6 +51,8 @@ const COMMITTEE: Group = Group {
     name: "committee",
     options: &["--ssv", "--validators", "2", "--slots-per-epoch", "2"],
     first_slot: 4,
+    // An operator that missed a validator's attestation also sits out its next one (ADR 45).
+    sit_out_slots: 2,
     stops: [Stop { operator: 2, from: 7, until: 9 }, Stop { operator: 3, from: 13, until: 15 }],
 };
 
@@ -188,6 +193,10 @@ fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
         stop.operator == operator
             && slots.into_iter().any(|slot| line.contains(&format!(" duty={slot}/")))
     };
+    let sits_out = |stop: &Stop| {
+        let last = stop.until + group.sit_out_slots;
+        stop.operator == operator && line.contains(&format!("not signed duty={last}/attester"))
+    };
     // A waiting operator reads a block as its slot begins. The simulated chain then serves a block
     // of its own, with the same root as the proposed one.
     let read_early = format!("duty not on the chain duty={}/proposer", group.first_slot);
@@ -197,7 +206,7 @@ fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
     line.contains("connection lost")
         || waits_for_chain.iter().any(|text| line.contains(text))
         || line.contains(&read_early)
-        || group.stops.iter().any(just_started)
+        || group.stops.iter().any(|stop| just_started(stop) || sits_out(stop))
 }
 
 #[cfg(test)]
@@ -254,6 +263,18 @@ mod tests {
             ("WARN duty missed duty=4/proposer", false),
         ] {
             assert_eq!(is_expected(&COMMITTEE, 1, line), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn restarted_ssv_operator_may_sit_out_one_attestation_of_each_validator() {
+        for (operator, line, expected) in [
+            (2, "WARN not signed duty=11/attester", true),
+            (2, "WARN not signed duty=12/attester", false),
+            (2, "WARN duty missed duty=11/attester", false),
+            (1, "WARN not signed duty=11/attester", false),
+        ] {
+            assert_eq!(is_expected(&COMMITTEE, operator, line), expected, "{line}");
         }
     }
 }
