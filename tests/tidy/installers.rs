@@ -4,7 +4,6 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test may fail")]
 
 use std::fs;
-use std::path::Path;
 
 use hearth_tests::workspace;
 
@@ -168,6 +167,7 @@ impl Tools {
 
 #[cfg(target_os = "linux")]
 mod linux {
+    use std::path::Path;
     use std::process::Command;
 
     use super::*;
@@ -399,6 +399,7 @@ mod linux {
 #[cfg(unix)]
 mod macos {
     use std::os::unix::fs::{PermissionsExt, symlink};
+    use std::path::Path;
     use std::process::Command;
 
     use super::*;

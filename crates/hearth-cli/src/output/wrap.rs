@@ -41,9 +41,8 @@ pub(super) fn wrap(line: &str, width: usize, commands: &[Range<usize>]) -> Strin
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation);
 
-    let lines = textwrap::wrap(text, options);
-    let lines =
-        Vec::from_iter(lines.iter().filter(|line| !line.trim().is_empty()).map(AsRef::as_ref));
+    let mut lines = textwrap::wrap(text, options);
+    lines.retain(|line| !line.trim().is_empty());
     lines.join("\n").replace(GLUE, " ")
 }
 
