@@ -339,6 +339,13 @@ async fn collect_successes<K: Ord, V>(
             Err(error) => failure = Some(error),
         }
     }
+    if !requests.is_empty() {
+        tracing::info!(
+            received = found.len(),
+            late = requests.len(),
+            "stopped waiting for aggregates or sync committee contributions"
+        );
+    }
 
     match failure {
         Some(error) if found.is_empty() => Err(error),
