@@ -23,6 +23,7 @@ use standing::Agreement;
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query};
 use super::change_refusal::ChangeRefusal;
 use super::clearance::{DoppelgangerCheck, DoppelgangerSources, WaitProgress};
+use super::lido::DepositQueue;
 use super::report::{ClusterReport, Subject};
 use super::stake::{Members, StakeSources, Stakes};
 use super::start_refusal::StartTransaction;
@@ -151,8 +152,10 @@ impl Chain {
                 rules::reactivate(report, costs, clearance, *days)
             }
             SsvChange::FeeRecipient { address } => {
-                let current = self.state.fee_recipient(&report.cluster.owner);
-                let account = self.lido_account(report.cluster.owner, &[], beacon_nodes).await;
+                let owner = report.cluster.owner;
+                let current = self.state.fee_recipient(&owner);
+                let account =
+                    self.lido_account(owner, &[], beacon_nodes, DepositQueue::Search).await;
                 rules::set_fee_recipient(
                     report,
                     current,

@@ -11,7 +11,7 @@ use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError,
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, block_on_chain_query};
-use super::lido::LidoAccount;
+use super::lido::{DepositQueue, LidoAccount};
 use super::report::ClusterReport;
 
 /// Maximum number of clusters in a report. Each takes several requests.
@@ -130,9 +130,10 @@ impl Chain {
         }
 
         let ignored = self.state.ignored().map(|(_, owner, because)| (*owner, because)).collect();
-        let lido_accounts =
-            join_all(owners.iter().map(|owner| self.lido_account(*owner, &[], beacon_nodes))).await;
-        let lido = lido_accounts.into_iter().flatten().collect();
+        let lido_accounts = owners
+            .iter()
+            .map(|owner| self.lido_account(*owner, &[], beacon_nodes, DepositQueue::Skip));
+        let lido = join_all(lido_accounts).await.into_iter().flatten().collect();
 
         Ok(FollowedAccounts {
             clusters,

@@ -4,13 +4,23 @@
 use std::collections::BTreeSet;
 
 use hearth_api::lido::{Lido, LidoValidator};
-use hearth_beacon::ValidatorStake;
+use hearth_beacon::{PendingDeposit, ValidatorStake};
 use hearth_text::text;
-use hearth_types::{ExecutionAddress, OwnerAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, ForkVersion, OwnerAddress, ValidatorPubkey};
 
 use super::chain::Chain;
 use super::duties::connect;
 use super::stake::has_vault;
+use super::survey::withdrawal_address;
+
+/// Whether to search the deposit queue for validators that aren't on the beacon chain yet.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum DepositQueue {
+    /// For the checks before a transaction.
+    Search,
+    /// For polling, because the queue can be tens of megabytes long.
+    Skip,
+}
 
 /// An account's registered validators, grouped by whether their stake is Lido's.
 #[derive(Clone, Debug)]
@@ -47,6 +57,19 @@ impl LidoAccount {
         }
 
         Self { lido, fee_recipient, lido_validators: of_lido, others, unknown: validators }
+    }
+
+    /// Classifies the unknown validators whose first valid deposit is in the queue.
+    fn classify_queued(&mut self, pending: &[PendingDeposit], genesis: ForkVersion) {
+        for key in self.unknown.clone() {
+            let Some(address) = withdrawal_address(&key, &[], pending, genesis) else { continue };
+            self.unknown.remove(&key);
+            if Lido::by_vault(address).is_some() {
+                self.lido_validators.insert(key);
+            } else {
+                self.others += 1;
+            }
+        }
     }
 
     /// Whether the account's fee recipient is Lido's.
@@ -101,6 +124,7 @@ impl Chain {
         owner: OwnerAddress,
         new: &[ValidatorPubkey],
         beacon_nodes: &[String],
+        queue: DepositQueue,
     ) -> Option<LidoAccount> {
         let lido = Lido::on_chain(self.network.chain_id)?;
         let owned = self
@@ -109,18 +133,31 @@ impl Chain {
             .filter(|(key, it)| it.cluster.owner == owner && !new.contains(key));
         let keys = Vec::from_iter(owned.map(|(key, _)| *key));
 
-        // If the beacon nodes fail, all validators count as unknown.
-        let stakes =
-            async { connect(beacon_nodes, self.network).await.ok()?.0.stakes(&keys).await.ok() };
-        let stakes =
-            if keys.is_empty() { None } else { Box::pin(stakes).await }.unwrap_or_default();
+        let fee_recipient = self.state.fee_recipient(&owner);
+        let with_stakes = |stakes: &[ValidatorStake]| {
+            LidoAccount::new(lido, fee_recipient, keys.iter().copied().collect(), stakes)
+        };
+        if keys.is_empty() {
+            return Some(with_stakes(&[]));
+        }
 
-        Some(LidoAccount::new(
-            lido,
-            self.state.fee_recipient(&owner),
-            keys.iter().copied().collect(),
-            &stakes,
-        ))
+        let from_chain = async {
+            let (nodes, spec) = connect(beacon_nodes, self.network).await.ok()?;
+            let mut account = with_stakes(&nodes.stakes(&keys).await.ok()?);
+
+            // If the queue can't be read, the validators in it remain unknown.
+            let unknown = Vec::from_iter(account.unknown.iter().copied());
+            if queue == DepositQueue::Search
+                && !unknown.is_empty()
+                && let Some(genesis) = spec.forks.forks().first()
+                && let Ok(Some(pending)) = nodes.pending_deposits(&unknown).await
+            {
+                account.classify_queued(&pending.requested, genesis.version);
+            }
+            Some(account)
+        };
+        // If the beacon nodes fail, all validators count as unknown.
+        Some(Box::pin(from_chain).await.unwrap_or_else(|| with_stakes(&[])))
     }
 }
 
@@ -131,6 +168,7 @@ pub(crate) mod tests {
     use hearth_types::{Gwei, Root};
 
     use super::*;
+    use crate::commands::survey::tests::queued_deposit;
 
     /// Validator of an account, as a beacon node shows it.
     #[derive(Clone, Copy, Debug)]
@@ -185,6 +223,29 @@ pub(crate) mod tests {
                 account(pays_lido, validators).mixing_conflict(are_lidos).is_none()
             });
             assert_eq!(takes, [takes_lidos, takes_others], "{pays_lido} {validators:?}");
+        }
+    }
+
+    #[test]
+    fn first_valid_deposit_classifies_a_queued_validator() {
+        let [genesis, other_chain] = [1, 2].map(|byte| ForkVersion::new([byte; 4]));
+        let vault = LIDO[1].vault.parse().unwrap();
+        let own_address = ExecutionAddress::new([7; 20]);
+        let lido = queued_deposit(vault, genesis);
+        let own = queued_deposit(own_address, genesis);
+        let invalid = queued_deposit(own_address, other_chain);
+
+        // The counts are of Lido validators, other validators and unknown ones.
+        for (name, queue, counts) in [
+            ("no deposit", &[][..], [0, 0, 1]),
+            ("only an invalid deposit", &[invalid], [0, 0, 1]),
+            ("Lido's deposit comes first", &[invalid, lido, own], [1, 0, 0]),
+            ("the owner's deposit comes first", &[own, lido], [0, 1, 0]),
+        ] {
+            let mut account = LidoAccount::new(LIDO[1], own_address, [lido.pubkey].into(), &[]);
+            account.classify_queued(queue, genesis);
+            let actual = [account.lido_validators.len(), account.others, account.unknown.len()];
+            assert_eq!(actual, counts, "{name}");
         }
     }
 

@@ -26,6 +26,7 @@ use serde_json::json;
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query};
 use super::clearance::{Clearance, DoppelgangerCheck, DoppelgangerSources};
 use super::deposit_network::check_deposit_network;
+use super::lido::DepositQueue;
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 use super::start_refusal::StartTransaction;
 use super::transaction::for_wallet;
@@ -225,7 +226,12 @@ impl Chain {
         let (clearance, stakes, account) = join3(
             check.request_clearance(&new, self.network),
             Stakes::read(coverage.stake, &of_file, &accepted, self.network),
-            self.lido_account(cluster.owner, &of_file, coverage.stake.beacon_nodes),
+            self.lido_account(
+                cluster.owner,
+                &of_file,
+                coverage.stake.beacon_nodes,
+                DepositQueue::Search,
+            ),
         )
         .await;
         let clearance = clearance?;

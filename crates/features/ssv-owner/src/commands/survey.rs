@@ -24,6 +24,7 @@ use hearth_types::{
 
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query, check_client};
 use super::duties::{DutiesError, connect, read_duties};
+use super::lido::DepositQueue;
 use super::review::Claims;
 use crate::directory::DirectoryFile;
 
@@ -177,7 +178,9 @@ pub(crate) fn survey(
 
         let mut mix = None;
         if registration != RegistrationState::Complete {
-            let account = chain.lido_account(query.owner, &validators, beacon_nodes).await;
+            let account = chain
+                .lido_account(query.owner, &validators, beacon_nodes, DepositQueue::Skip)
+                .await;
             mix = account.and_then(|account| {
                 account.mixing_conflict(Lido::by_vault(query.withdrawal).is_some())
             });
