@@ -19,11 +19,12 @@
     void keysQuery.ask({ cluster: id });
     void clusterQuery.ask({ cluster: id });
   });
-  /** Whether the user has tested a backup. It's also true while loading, so that the checklist doesn't flash up. */
-  const hasTestedBackup = $derived(keysQuery.error === null && keysQuery.latest?.practised_ms !== null);
+  const hasTestedBackup = $derived((keysQuery.latest?.practised_ms ?? null) !== null);
+  /** This waits for the node's reply, so that the checklist doesn't flash up while loading. */
+  const needsBackup = $derived(!hasTestedBackup && (keysQuery.latest !== null || keysQuery.error !== null));
 </script>
 
-{#if !hasTestedBackup || cluster.seats.some((seat) => !hasBackup(seat) || !isSame(seat) || preventsDeposit(seat))}
+{#if needsBackup || cluster.seats.some((seat) => !hasBackup(seat) || !isSame(seat) || preventsDeposit(seat))}
   <Card quiet title={t("deposit.before")}>
     <Conditions {cluster} backup={hasTestedBackup} words={clusterQuery.latest?.cluster_words ?? []} />
   </Card>
