@@ -143,7 +143,8 @@ impl Chain {
 
         let from_chain = async {
             let (nodes, spec) = connect(beacon_nodes, self.network).await.ok()?;
-            let mut account = with_stakes(&nodes.stakes(&keys).await.ok()?);
+            let mut stakes = nodes.stakes(&keys).await.ok()?;
+            let mut account = with_stakes(&stakes);
 
             // If the queue can't be read, the validators in it remain unknown.
             let unknown = Vec::from_iter(account.unknown.iter().copied());
@@ -152,6 +153,9 @@ impl Chain {
                 && let Some(genesis) = spec.forks.forks().first()
                 && let Ok(Some(pending)) = nodes.pending_deposits(&unknown).await
             {
+                // A validator may have left the queue during the download.
+                stakes.extend(nodes.stakes(&unknown).await.unwrap_or_default());
+                account = with_stakes(&stakes);
                 account.classify_queued(&pending.requested, genesis.version);
             }
             Some(account)

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use futures::future::join3;
+use futures::future::join;
 use hearth_api::wallet::Transaction;
 use hearth_beacon::CallOutcome;
 use hearth_home::draft::{Unwritable, create_atomically};
@@ -221,17 +221,22 @@ impl Chain {
         let accepted = self.cluster_validators(&cluster);
         let new = keys(validators);
 
-        // Run these concurrently, because each of them has to wait for an unresponsive beacon node.
+        // This comes first, so that it doesn't download the deposit queue at the same time as
+        // `Stakes::read`, and the doppelganger clearance is as recent as possible.
         let of_file = keys(file.validators());
-        let (clearance, stakes, account) = join3(
-            check.request_clearance(&new, self.network),
-            Stakes::read(coverage.stake, &of_file, &accepted, self.network),
-            self.lido_account(
+        let account = self
+            .lido_account(
                 cluster.owner,
                 &of_file,
                 coverage.stake.beacon_nodes,
                 DepositQueue::Search,
-            ),
+            )
+            .await;
+
+        // Run these concurrently, because each of them has to wait for an unresponsive beacon node.
+        let (clearance, stakes) = join(
+            check.request_clearance(&new, self.network),
+            Stakes::read(coverage.stake, &of_file, &accepted, self.network),
         )
         .await;
         let clearance = clearance?;
