@@ -5,6 +5,7 @@
 mod ceremony;
 mod clearance;
 mod exit;
+mod lido;
 mod simulated;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]

@@ -3,11 +3,13 @@
 
 use axum::Router;
 use axum::http::{StatusCode, Uri};
+use hearth_crypto::SecretKey;
 use hearth_home::clock;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{DepositMessage, ForkVersion, Gwei, ValidatorPubkey};
 use serde_json::{Value, json};
 
-const GENESIS: &str = "0x10000910";
+const GENESIS: ForkVersion = ForkVersion::new([0x10, 0x00, 0x09, 0x10]);
+const CREDENTIALS: &str = "0x0200000000000000000000000000000000000000000000000000000000000000";
 /// As in the file with the specification.
 const SLOT_SECONDS: u64 = 6;
 const SLOTS_PER_EPOCH: u64 = 8;
@@ -38,7 +40,29 @@ pub(crate) fn serve_observed(
     pending: &[(ValidatorPubkey, u64)],
     on_queue: impl Fn() + Clone + Send + Sync + 'static,
 ) -> String {
-    start(active, pending, Rewards::Missed, u64::MAX, on_queue)
+    let deposit = |(pubkey, eth): &(ValidatorPubkey, u64)| {
+        json!({
+            "pubkey": pubkey, "withdrawal_credentials": CREDENTIALS, "amount": gwei(*eth),
+            "signature": format!("0x{}", "00".repeat(96)), "slot": "1",
+        })
+    };
+    start(active, &Vec::from_iter(pending.iter().map(deposit)), Rewards::Missed, u64::MAX, on_queue)
+}
+
+/// Starts a beacon node with no validators, and a valid deposit for `key` in its queue.
+pub(crate) fn serve_first_deposit(key: &SecretKey, withdrawal_credentials: [u8; 32]) -> String {
+    let pubkey = ValidatorPubkey::new(key.public_key().to_bytes());
+    let amount = Gwei::new(32_000_000_000);
+    let message = DepositMessage { pubkey, withdrawal_credentials, amount };
+    let signature = key.sign(&message.signing_root(GENESIS)).to_bytes();
+    let deposit = json!({
+        "pubkey": pubkey,
+        "withdrawal_credentials": format!("0x{}", hex::encode(withdrawal_credentials)),
+        "amount": amount.get().to_string(),
+        "signature": signature,
+        "slot": "1",
+    });
+    start(&[], &[deposit], Rewards::Missed, u64::MAX, || {})
 }
 
 /// Starts a beacon node with active validators of 32 ETH that have these rewards.
@@ -53,34 +77,26 @@ pub(crate) fn serve_after_unknown_fork(active: &[(ValidatorPubkey, u64)]) -> Str
 
 fn start(
     active: &[(ValidatorPubkey, u64)],
-    pending: &[(ValidatorPubkey, u64)],
+    pending: &[Value],
     rewards: Rewards,
     unknown_fork_epoch: u64,
     on_queue: impl Fn() + Clone + Send + Sync + 'static,
 ) -> String {
-    let credentials = format!("0x02{}", "00".repeat(31));
-    let gwei = |eth: &u64| format!("{eth}000000000");
     let validator = |(index, (pubkey, eth)): (usize, &(ValidatorPubkey, u64))| {
         let never = u64::MAX.to_string();
         let validator = json!({
-            "pubkey": pubkey, "withdrawal_credentials": credentials, "effective_balance": gwei(eth),
+            "pubkey": pubkey, "withdrawal_credentials": CREDENTIALS, "effective_balance": gwei(*eth),
             "slashed": false, "activation_epoch": "0", "exit_epoch": never, "withdrawable_epoch": never,
         });
         let entry = json!({
-            "index": index.to_string(), "balance": gwei(eth), "status": "active_ongoing", "validator": validator,
+            "index": index.to_string(), "balance": gwei(*eth), "status": "active_ongoing", "validator": validator,
         });
         (pubkey.to_string(), entry)
     };
-    let deposit = |(pubkey, eth): &(ValidatorPubkey, u64)| {
-        json!({
-            "pubkey": pubkey, "withdrawal_credentials": credentials, "amount": gwei(eth),
-            "signature": format!("0x{}", "00".repeat(96)), "slot": "1",
-        })
-    };
     let active: Vec<_> = active.iter().enumerate().map(validator).collect();
-    let pending: Value = pending.iter().map(deposit).collect();
+    let pending = Value::from(pending);
     let spec = include_str!("../../../../services/beacon/tests/vectors/spec.json")
-        .replace("0x00000042", GENESIS);
+        .replace("0x00000042", &GENESIS.to_string());
     let mut spec: Value = serde_json::from_str(&spec).unwrap();
     // Its validators are old enough to exit.
     spec["data"]["SHARD_COMMITTEE_PERIOD"] = json!("64");
@@ -129,6 +145,10 @@ impl Rewards {
         let entry = |index: usize| json!({ "validator_index": index.to_string(), "head": "0", "source": gwei, "target": gwei });
         Some(json!({ "total_rewards": Value::from_iter((0..validators).map(entry)) }))
     }
+}
+
+fn gwei(eth: u64) -> String {
+    format!("{eth}000000000")
 }
 
 fn header(slot: u64) -> Value {
