@@ -225,7 +225,7 @@ mod tests {
     async fn practice_wallet_pays_only_a_transaction_of_its_node_and_only_while_it_runs() {
         let place = tempfile::tempdir().unwrap();
         let practice = rehearsal(place.path()).await;
-        let transaction = prepare(&WalletHandle::default(), "1").unwrap();
+        let transaction = prepare(&WalletHandle::default(), "1").await.unwrap();
         let pay =
             async || practice.handle_command("app_sign_in_browser", transaction.clone()).await;
         assert_eq!(pay().await.unwrap_err().code, ErrorCode::BadRequest);
@@ -233,7 +233,7 @@ mod tests {
             practice.handle_command("app_sign_message", json!(SafeMessage::default())).await;
         assert_eq!(signed.unwrap_err().code, ErrorCode::BadRequest);
 
-        prepare(&practice.wallet, "1").unwrap();
+        prepare(&practice.wallet, "1").await.unwrap();
         assert_eq!(pay().await.unwrap(), json!(WalletResult::Sent { hash: None }));
         assert_eq!(pay().await.unwrap_err().code, ErrorCode::NotRunning);
     }

@@ -1,24 +1,20 @@
 //! Hands transactions and Safe messages to the owner's wallet, or saves transactions as files.
 //!
-//! The app decodes (*reviews*) each transaction in the node's replies, and compares it with what
-//! the owner asked for (the [`Order`]). To get one signed, it serves a one-time *wallet page*,
-//! which opens in the system's browser.
+//! The [`Reviewer`] decodes each transaction in the node's replies, and compares it with what the
+//! owner asked for. To get one signed, the app serves a one-time *wallet page*, which opens in the
+//! system's browser.
 //!
 //! The UI can only pass on a transaction that the node has returned and the app has reviewed. It
 //! never learns the wallet page's address, and never chooses a path.
 
-use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use hearth_api::commands::{CommitteeRequest, SsvOperatorRequest, SsvStartRequest};
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::ssv::{SsvTask, SsvTaskKind};
 use hearth_api::wallet::{SafeMessage, Transaction, WalletResult};
 use hearth_text::text;
 use hearth_wallet::{
-    Ask, Call, FileForm, Order, PageRequest, PlanSource, Reviewed, SharedReview, WalletPage,
-    review, write_new,
+    Ask, Call, FileForm, PageRequest, PlanSource, Reviewer, WalletPage, write_new,
 };
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -28,8 +24,6 @@ use tokio::sync::oneshot;
 
 use crate::file_dialog::choose;
 
-/// How many reviewed transactions to remember. The oldest is dropped first.
-const MAX_TRANSACTIONS: usize = 50;
 /// The maximum length of a suggested file name, without its extension.
 pub(crate) const MAX_FILE_NAME_CHARS: usize = 80;
 
@@ -50,14 +44,7 @@ pub(crate) struct SaveTextRequest {
 /// Remembers which transactions may be signed, and allows one wallet page at a time.
 #[derive(Debug, Default)]
 pub(crate) struct WalletHandle {
-    /// The transactions that have passed the review, newest first.
-    reviewed_transactions: Mutex<VecDeque<Reviewed>>,
-    /// Reviews and remembers the transactions and Safe messages of stakes that several people
-    /// share.
-    shared_stake_review: SharedReview,
-    /// The change to SSV validators that the UI last asked for. The node prepares it in a
-    /// background task, so its transaction arrives in a later reply.
-    last_ssv_order: Mutex<Option<Order>>,
+    reviewer: Reviewer,
     /// Dropping this sender stops the wallet page. Its channel is closed once the page has
     /// finished.
     cancel_page: Mutex<Option<oneshot::Sender<()>>>,
@@ -72,98 +59,7 @@ impl WalletHandle {
         command: &str,
         request: Value,
     ) -> Result<Value, UiError> {
-        self.record_ssv_order(command, &request);
-        self.shared_stake_review
-            .handle_command(node, plans, command, request, |request, reply| {
-                self.review_reply(command, request, reply)
-            })
-            .await
-    }
-
-    /// If this request starts an SSV task, records the change that it asks for. This happens before
-    /// the node gets the request, because the node controls the order of its replies.
-    fn record_ssv_order(&self, command: &str, request: &Value) {
-        if command != "ssv_start" {
-            return;
-        }
-
-        let task = SsvStartRequest::deserialize(request).map(|request| request.task);
-        *lock(&self.last_ssv_order) = match task {
-            Ok(SsvTask::Prepare { subject, operators, change, .. }) => {
-                Some(Order::Validators { subject, operators, change })
-            }
-            _ => None,
-        };
-    }
-
-    /// Works out what the request asked for, and reviews the transactions in the node's reply
-    /// against that. Returns the reply for the UI.
-    fn review_reply(&self, command: &str, request: Value, reply: Value) -> Result<Value, UiError> {
-        let order = match command {
-            "ssv" | "ssv_start" | "ssv_stop" | "ssv_follow" => return self.review_tasks(reply),
-            "prepare_stake" => Order::Stake(parse(request)?),
-            "ssv_operator" => match parse(request) {
-                Ok(SsvOperatorRequest::Prepare { change }) => Order::Operator(change),
-                _ => Order::Nothing,
-            },
-            // The UI only sends `days` (how long the SSV balance must last) for a registration. The
-            // checklist's other steps cost nothing but gas. An empty list allows any operators.
-            "committee" => match parse(request) {
-                Ok(CommitteeRequest::Prepare { days: Some(_) }) => Order::Registration(Vec::new()),
-                Ok(CommitteeRequest::Prepare { days: None }) => Order::GasOnlyStep,
-                _ => Order::Nothing,
-            },
-            _ => Order::Nothing,
-        };
-        self.review_and_remember(reply, &order)
-    }
-
-    /// Reviews a reply about SSV tasks.
-    ///
-    /// Even an honest node may still hold a change that was prepared for an earlier session of the
-    /// app. So a change that nobody asked for is dropped, instead of failing the whole reply.
-    fn review_tasks(&self, mut reply: Value) -> Result<Value, UiError> {
-        let prepared = reply.as_object_mut().and_then(|fields| fields.remove("prepared"));
-
-        // Any other transaction in the reply may only be a registration, with the operators that
-        // the reply itself lists.
-        let shown_operators = reply
-            .pointer("/checked/shares/operators")
-            .and_then(|numbers| Vec::deserialize(numbers).ok());
-        let registration = match shown_operators {
-            Some(operators) if !operators.is_empty() => Order::Registration(operators),
-            _ => Order::Nothing,
-        };
-        let mut reply = self.review_and_remember(reply, &registration)?;
-
-        // The prepared change must match the task that the UI last started.
-        let order = lock(&self.last_ssv_order).clone();
-        if let (Some(prepared), Some(order), Some(fields)) =
-            (prepared, order, reply.as_object_mut())
-        {
-            // Show a refused change as a failed task, so that the rest of the reply still arrives.
-            match self.review_and_remember(prepared, &order) {
-                Ok(prepared) => fields.insert("prepared".into(), prepared),
-                Err(error) => fields.insert(
-                    "failed".into(),
-                    json!({ "task": SsvTaskKind::Watch, "error": error, "retry_ms": null }),
-                ),
-            };
-        }
-        Ok(reply)
-    }
-
-    /// Checks the transactions in a reply against `order`, and remembers them for
-    /// [`Self::ensure_reviewed`].
-    fn review_and_remember(&self, mut reply: Value, order: &Order) -> Result<Value, UiError> {
-        let found = review(&mut reply, order)?;
-        let mut prepared = lock(&self.reviewed_transactions);
-        for reviewed in found {
-            prepared.retain(|known| known.transaction != reviewed.transaction);
-            prepared.truncate(MAX_TRANSACTIONS - 1);
-            prepared.push_front(reviewed);
-        }
-        Ok(reply)
+        self.reviewer.forward(node, plans, command, request).await
     }
 
     /// Asks the owner's wallet to send a reviewed transaction. This serves the wallet page, calls
@@ -234,10 +130,7 @@ impl WalletHandle {
 
         // Some deposits are only safe if a particular account sends them. The wallet page enforces
         // that, but a file can't.
-        let needs_page = lock(&self.reviewed_transactions)
-            .iter()
-            .any(|known| known.transaction == transaction && known.needs_page);
-        if needs_page {
+        if self.reviewer.needs_page(&transaction) {
             return Err(UiError::because(ErrorCode::BadRequest, text!("wallet.error.needsPage")));
         }
 
@@ -253,18 +146,12 @@ impl WalletHandle {
 
     /// Refuses a transaction unless the node has returned it and it has passed the review.
     pub(crate) fn ensure_reviewed(&self, transaction: &Transaction) -> Result<(), UiError> {
-        let is_known =
-            lock(&self.reviewed_transactions).iter().any(|known| known.transaction == *transaction);
-        if is_known || self.shared_stake_review.has_transaction(transaction) {
-            Ok(())
-        } else {
-            Err(not_reviewed())
-        }
+        if self.reviewer.has_transaction(transaction) { Ok(()) } else { Err(not_reviewed()) }
     }
 
     /// Like [`Self::ensure_reviewed`], for a Safe message.
     pub(crate) fn ensure_message_reviewed(&self, message: &SafeMessage) -> Result<(), UiError> {
-        if self.shared_stake_review.has_message(message) { Ok(()) } else { Err(not_reviewed()) }
+        if self.reviewer.has_message(message) { Ok(()) } else { Err(not_reviewed()) }
     }
 
     /// Reserves the wallet page, and returns a receiver that resolves when it's canceled. Fails if
@@ -326,8 +213,17 @@ pub(crate) mod tests {
 
     use super::*;
 
+    /// A node that always sends this reply.
+    struct MockNode(Value);
+
+    impl Ask for MockNode {
+        async fn ask(&self, _command: &str, _request: Value) -> Result<Value, UiError> {
+            Ok(self.0.clone())
+        }
+    }
+
     /// Forced exit, as the window gets it.
-    pub(crate) fn prepare(handle: &WalletHandle, value_wei: &str) -> Result<Value, UiError> {
+    pub(crate) async fn prepare(handle: &WalletHandle, value_wei: &str) -> Result<Value, UiError> {
         let to = "0x00000961Ef480Eb55e80D19ad83579A64c007002".into();
         let parts = vec![DataPart { digits: "00".repeat(56), meaning: String::new() }];
         let exit = Transaction {
@@ -337,55 +233,25 @@ pub(crate) mod tests {
             ..Transaction::default()
         };
         let order = json!(PrepareStakeRequest::new(StakeKind::ForceExit, "7", None));
-        Ok(handle.review_reply("prepare_stake", order, json!({ "transaction": exit }))?["transaction"]
-            .take())
+        let node = MockNode(json!({ "transaction": exit }));
+        let mut reply = handle.forward(&node, &PlanSource::Node, "prepare_stake", order).await?;
+        Ok(reply["transaction"].take())
     }
 
-    fn transaction(value_wei: &str) -> Value {
-        prepare(&WalletHandle::default(), value_wei).unwrap()
+    async fn transaction(value_wei: &str) -> Value {
+        prepare(&WalletHandle::default(), value_wei).await.unwrap()
     }
 
-    fn handle() -> WalletHandle {
+    async fn handle() -> WalletHandle {
         let handle = WalletHandle::default();
-        prepare(&handle, "1").unwrap();
+        prepare(&handle, "1").await.unwrap();
         handle
     }
 
-    #[test]
-    fn window_gets_no_refused_transaction() {
-        let refused = prepare(&handle(), "32000000000000000000").unwrap_err();
+    #[tokio::test]
+    async fn window_gets_no_refused_transaction() {
+        let refused = prepare(&handle().await, "32000000000000000000").await.unwrap_err();
         assert!(refused.message.contains("more ETH than the call needs"), "{refused}");
-    }
-
-    #[test]
-    fn change_of_a_task_reaches_the_window_only_after_its_request() {
-        let account = "02".repeat(20);
-        let parts =
-            vec![DataPart { digits: format!("dbcdc2cc{account:0>64}"), meaning: String::new() }];
-        let call = Transaction { to: format!("0x{account}"), parts, ..Transaction::default() };
-        let reply = json!({ "prepared": { "transaction": call } });
-        let handle = WalletHandle::default();
-        assert_eq!(handle.review_reply("ssv", json!({}), reply.clone()).unwrap(), json!({}));
-
-        for (change, field) in [
-            (json!({ "kind": "fee_recipient", "address": call.to }), "prepared"),
-            (json!({ "kind": "withdraw" }), "failed"),
-        ] {
-            let task = json!({ "kind": "prepare", "subject": "ab".repeat(48), "operators": [], "change": change });
-            handle.record_ssv_order("ssv_start", &json!({ "network": "hoodi", "task": task }));
-            let shown = handle.review_reply("ssv", json!({}), reply.clone()).unwrap();
-            assert_eq!(Vec::from_iter(shown.as_object().unwrap().keys()), [field], "{shown}");
-        }
-        assert!(
-            handle
-                .review_reply(
-                    "committee",
-                    json!({ "action": "prepare", "days": 30 }),
-                    reply.clone()
-                )
-                .is_err()
-        );
-        assert!(handle.review_reply("status", json!({}), reply).is_err());
     }
 
     fn no_browser(_file: PathBuf) -> Ready<Result<(), UiError>> {
@@ -394,16 +260,16 @@ pub(crate) mod tests {
 
     #[tokio::test]
     async fn only_a_transaction_of_the_node_reaches_the_browser() {
-        let handle = handle();
+        let handle = handle().await;
         assert_eq!(
-            handle.sign(transaction("2"), no_browser).await.unwrap_err().code,
+            handle.sign(transaction("2").await, no_browser).await.unwrap_err().code,
             ErrorCode::BadRequest
         );
         let message = handle.sign_message(json!(SafeMessage::default()), no_browser).await;
         assert_eq!(message, Err(not_reviewed()));
         for _attempt in 0..2 {
             assert_eq!(
-                handle.sign(transaction("1"), no_browser).await.unwrap_err().code,
+                handle.sign(transaction("1").await, no_browser).await.unwrap_err().code,
                 ErrorCode::Unreadable
             );
         }
@@ -411,19 +277,20 @@ pub(crate) mod tests {
 
     #[tokio::test]
     async fn one_page_is_open_until_it_is_cancelled() {
-        let handle = handle();
+        let handle = handle().await;
         // An earlier cancellation does not end a later page.
         handle.cancel();
         let (opened, is_open) = oneshot::channel();
-        let first = handle
-            .sign(transaction("1"), |file| ready(opened.send(file).map_err(|_| unreachable!())));
+        let first = handle.sign(transaction("1").await, |file| {
+            ready(opened.send(file).map_err(|_| unreachable!()))
+        });
         let second = async {
             assert!(
                 std::fs::read_to_string(is_open.await.unwrap())
                     .unwrap()
                     .contains("http://127.0.0.1:")
             );
-            let refused = handle.sign(transaction("1"), no_browser).await;
+            let refused = handle.sign(transaction("1").await, no_browser).await;
             handle.cancel();
             refused
         };

@@ -1,4 +1,4 @@
-import type { DutyRecord } from "$api";
+import { NOTHING_CHANGED, type DutyRecord } from "$api";
 import { render, screen } from "@testing-library/svelte";
 import { expect, test } from "vitest";
 
@@ -18,6 +18,16 @@ test("an error card shows the raw error only in its details", () => {
   expect([...card.querySelectorAll("p")].map((line) => line.textContent)).toEqual([`${message} ${remedy}`, stake]);
   expect(card.querySelector("details")?.textContent).toContain("os error 13");
 });
+
+test.each(["not_allowed", "bad_request", "too_much", "unwritable", "not_ready"])(
+  "an error card for %s doesn't promise that nothing was changed",
+  (code) => {
+    const error = { code, message: "It failed.", stake: NOTHING_CHANGED, remedy: "Check it.", details: null };
+    render(ErrorCard, { props: { error } });
+    const lines = [...screen.getByRole("alert").querySelectorAll("p")];
+    expect(lines.map((line) => line.textContent)).toEqual(["It failed. Check it."]);
+  },
+);
 
 test("rows with the same name are all shown", () => {
   // An hour comes twice when summer time ends.

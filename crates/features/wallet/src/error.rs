@@ -56,7 +56,8 @@ impl From<Refusal> for WalletError {
     }
 }
 
-/// Builds the error that the UI shows when the app refuses a node's reply.
+/// Builds the error that the UI shows when the app refuses a node's reply. That doesn't undo what
+/// the node has done.
 impl From<WalletError> for UiError {
     fn from(reason: WalletError) -> Self {
         let remedy = match &reason {
@@ -66,6 +67,7 @@ impl From<WalletError> for UiError {
         };
         Self {
             message: text!("wallet.refused.message", reason),
+            stake: text!("error.mayHaveActed"),
             remedy,
             ..Self::new(ErrorCode::NotAllowed, None)
         }

@@ -12,13 +12,14 @@
 //! order          whether that is what the user asked for
 //! review         applies both checks to every transaction in a node's reply
 //! shared         the same for a shared stake, against the app's own copy of the plan
+//! reviewer       sends the app's commands to a node, and passes each reply through those two
 //! page           the one-time page for a browser wallet
 //! file, safe     files for other wallets, and for Safe's Transaction Builder
 //! error          why a transaction didn't reach a wallet
 //! ```
 //!
 //! Invariants:
-//! - After [`review`], a node's reply contains only known calls to known contracts, and their
+//! - After the [`Reviewer`], a node's reply contains only known calls to known contracts, and their
 //!   descriptions come from this crate.
 //! - After a [`SharedReview`], a transaction or a Safe message fits the app's copy of the plan, the
 //!   request and the confirmation dialog (`sheet` in the code).
@@ -37,6 +38,7 @@ mod message;
 mod order;
 mod page;
 mod review;
+mod reviewer;
 mod safe;
 mod shared;
 
@@ -44,9 +46,8 @@ pub use call::Call;
 pub use error::WalletError;
 pub use file::{FileForm, write_new};
 pub use message::Message;
-pub use order::Order;
 pub use page::{PageRequest, WalletPage};
-pub use review::{Reviewed, review};
+pub use reviewer::Reviewer;
 pub use shared::{Ask, PlanSource, SharedReview};
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ const FEE_STEP_WEI: u128 = 100_000;
 
 /// What the user asked the node to do.
 #[derive(Clone, Debug)]
-pub enum Order {
+pub(crate) enum Order {
     /// A request whose reply shouldn't contain any transaction.
     Nothing,
     /// A deposit, withdrawal, forced exit or consolidation.

@@ -8,6 +8,7 @@ use hearth_api::payment::AddressProof;
 use hearth_api::sheet::{TransactionSheet, rounded_ether};
 use hearth_api::wallet::Transaction;
 use hearth_text::text;
+use hearth_types::Root;
 use hearth_types::typed::checksum_address;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -19,13 +20,13 @@ use crate::order::{Order, parse_pasted_address};
 
 /// A transaction that has passed the review, and may be given to a wallet.
 #[derive(Clone, Debug)]
-pub struct Reviewed {
+pub(crate) struct Reviewed {
     /// The transaction, with all of the node's text replaced by this crate's.
-    pub transaction: Transaction,
+    pub(crate) transaction: Transaction,
     /// Whether the transaction must go through the wallet page and can't be saved as a file. That
     /// is the case for a deposit whose withdrawal address is only proven by being the sender,
     /// because a file can't enforce who sends it.
-    pub needs_page: bool,
+    pub(crate) needs_page: bool,
     effect: Effect,
 }
 
@@ -33,18 +34,25 @@ pub struct Reviewed {
 /// transaction has a sheet next to it, the sheet's amount and parties are corrected too.
 ///
 /// Errors: any transaction is refused. In that case, the reply must not be shown to the user.
-pub fn review(reply: &mut Value, order: &Order) -> Result<Vec<Reviewed>, WalletError> {
+pub(crate) fn review(reply: &mut Value, order: &Order) -> Result<Vec<Reviewed>, WalletError> {
     // Refuse a deposit file that the user didn't ask for. The app would offer it in place of the
     // checked transaction.
     let has_unrequested_file = matches!(order, Order::Stake(order) if order.file_for.is_none())
         && reply.get("file").is_some_and(|file| !file.is_null());
     require(!has_unrequested_file, WalletError::NotRequested)?;
 
-    // A transaction can be nested anywhere in the reply, so visit every value.
+    // A transaction can be nested anywhere in the reply, so visit every value. Each comes with the
+    // name of the field that holds it, or that holds its list.
     let mut all_reviewed = Vec::new();
-    let mut to_visit = vec![reply];
-    while let Some(value) = to_visit.pop() {
-        if let Some(field) = value.get_mut("transaction").filter(|field| !field.is_null()) {
+    let mut to_visit = vec![("", reply)];
+    while let Some((name, value)) = to_visit.pop() {
+        // Only fields named `transaction` are reviewed, so refuse a call in any other field.
+        require(name == "transaction" || !looks_like_call(value), WalletError::NotRequested)?;
+
+        if let Some(field) = value.get_mut("transaction")
+            && !field.is_null()
+            && !is_receipt_hash(name, field)
+        {
             let transaction =
                 Transaction::deserialize(&*field).map_err(|_| WalletError::UnknownCall)?;
             let reviewed = review_one(transaction, order)?;
@@ -60,12 +68,25 @@ pub fn review(reply: &mut Value, order: &Order) -> Result<Vec<Reviewed>, WalletE
         }
 
         match value {
-            Value::Object(fields) => to_visit.extend(fields.values_mut()),
-            Value::Array(items) => to_visit.extend(items),
+            Value::Object(fields) => {
+                to_visit.extend(fields.iter_mut().map(|(name, field)| (name.as_str(), field)));
+            }
+            Value::Array(items) => to_visit.extend(items.iter_mut().map(|item| (name, item))),
             _ => {}
         }
     }
     Ok(all_reviewed)
+}
+
+/// Whether a value has the fields that every transaction and Safe message has.
+fn looks_like_call(value: &Value) -> bool {
+    ["chain_id", "to", "value_wei"].iter().all(|field| value.get(field).is_some())
+}
+
+/// Whether a `transaction` field belongs to a receipt in a shared stake's history. There, it's the
+/// hash of a past transaction, which can't be sent.
+fn is_receipt_hash(parent_name: &str, field: &Value) -> bool {
+    parent_name == "history" && Root::deserialize(field).is_ok()
 }
 
 fn review_one(transaction: Transaction, order: &Order) -> Result<Reviewed, WalletError> {
@@ -134,9 +155,12 @@ fn correct_sheet(sheet: &mut TransactionSheet, reviewed: &Reviewed) -> Result<()
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use hearth_api::payment::FileReceiver;
     use hearth_api::ssv_changes::SsvChange;
     use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+    use hearth_api::wallet::SafeMessage;
     use hearth_types::{Gwei, Network};
 
     use super::*;
@@ -291,5 +315,98 @@ mod tests {
         assert!(review(&mut json!({ "file": {} }), &stake(&order)).is_err());
         order.file_for = Some(FileReceiver::Launchpad);
         assert!(review(&mut json!({ "file": {} }), &stake(&order)).is_ok());
+    }
+
+    // Shows: decoded-transactions
+    #[test]
+    fn only_a_receipt_may_have_a_hash_instead_of_a_transaction() {
+        let hash = Root::new([7; 32]);
+        let receipts = json!({ "shared": { "history": [{ "transaction": hash }] } });
+        let mut reply = receipts.clone();
+        assert!(review(&mut reply, &Order::Nothing).unwrap().is_empty());
+        assert_eq!(reply, receipts);
+
+        for mut reply in [
+            json!({ "history": [{ "transaction": ssv_transaction("exit one") }] }),
+            json!({ "history": [{ "transaction": "Send 32 ETH to this address" }] }),
+            json!({ "history": [{ "prepared": { "transaction": hash } }] }),
+            json!({ "history": [], "transaction": hash }),
+        ] {
+            assert!(review(&mut reply, &Order::Nothing).is_err(), "{reply}");
+        }
+    }
+
+    // Shows: decoded-transactions
+    #[test]
+    fn call_in_any_other_field_is_refused() {
+        let exit = ssv_transaction("exit one");
+        for mut reply in [
+            json!(exit),
+            json!({ "next": exit }),
+            json!({ "transactions": [exit] }),
+            json!({ "message": SafeMessage::default() }),
+        ] {
+            assert!(review(&mut reply, &validators(SsvChange::Exit)).is_err(), "{reply}");
+        }
+    }
+
+    /// The review finds transactions by their field's name, and the view that the app subscribes to
+    /// isn't reviewed at all. So this lists every place where the API's types can carry a
+    /// transaction or a Safe message. Before you add one, make sure that the app reviews it.
+    #[test]
+    fn api_has_no_transaction_that_the_review_does_not_know() {
+        let bindings = include_str!("../../../services/api/bindings/api.ts");
+        let code: String = bindings
+            .split("/*")
+            .map(|part| part.split_once("*/").map_or(part, |(_comment, code)| code))
+            .collect();
+
+        // Each type's name, with each pair of adjacent words in it, such as a field and its type.
+        let mut mentions = Vec::new();
+        for declaration in code.split("export type ").skip(1) {
+            let words = declaration.split(|c: char| !c.is_alphanumeric() && c != '_');
+            let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
+            mentions.extend(words.windows(2).map(|pair| (words[0], pair[0], pair[1])));
+        }
+
+        let mut places = BTreeSet::new();
+        let mut carriers = vec!["Transaction", "SafeMessage"];
+        while let Some(carrier) = carriers.pop() {
+            for (owner, field, _) in mentions.iter().filter(|(.., word)| *word == carrier) {
+                if places.insert(format!("{owner}.{field}: {carrier}")) {
+                    carriers.push(owner);
+                }
+            }
+        }
+        assert_eq!(
+            Vec::from_iter(places),
+            [
+                "Commands.reply: CommitteeReply",
+                "Commands.reply: PrepareSharedReply",
+                "Commands.reply: PrepareStakeReply",
+                "Commands.reply: SsvOperatorReply",
+                "Commands.reply: SsvReply",
+                "CommitteeReply.prepared: SsvPrepared",
+                "PrepareSharedReply.message: SafeMessage",
+                "PrepareSharedReply.transaction: Transaction",
+                "PrepareStakeReply.transaction: Transaction",
+                "RehearsalCommand.message: SafeMessage",
+                "RehearsalCommand.transaction: Transaction",
+                "RehearsalRequest.command: RehearsalCommand",
+                "SsvChecked.chain: SsvTransaction",
+                "SsvOperatorReply.transaction: Transaction",
+                "SsvPrepared.transaction: Transaction",
+                "SsvReply.checked: SsvChecked",
+                "SsvReply.prepared: SsvPrepared",
+                "SsvTransaction.transaction: Transaction",
+            ]
+        );
+
+        // Any other field of that name would make the review reject an honest reply.
+        let namesakes = mentions
+            .iter()
+            .filter(|(_, field, word)| *field == "transaction" && *word != "Transaction")
+            .map(|(owner, ..)| *owner);
+        assert_eq!(Vec::from_iter(namesakes), ["SharedReceipt"]);
     }
 }

@@ -345,7 +345,7 @@ async fn forward_change(node: &impl Ask, file: &Path, request: &Value) -> Result
             // that was already confirmed, for example from its command line.
             let mut view = fetch_view(node, cluster).await?;
             if copy::position_in(&view, wallet).is_none() {
-                view = parse(&node.ask("change_shared", request.clone()).await?)?;
+                view = parse_reply(&node.ask("change_shared", request.clone()).await?)?;
             }
 
             // The node must have put the wallet at the position that the member named.
@@ -374,7 +374,7 @@ fn edit_stored_copy(
 }
 
 async fn fetch_view(node: &impl Ask, cluster: ClusterId) -> Result<SharedStakeView, UiError> {
-    parse(&node.ask("shared_stake", json!({ "cluster": cluster })).await?)
+    parse_reply(&node.ask("shared_stake", json!({ "cluster": cluster })).await?)
 }
 
 fn unconfirmed_plan_error() -> UiError {
@@ -385,10 +385,16 @@ fn unconfirmed_plan_error() -> UiError {
     }
 }
 
-fn parse<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
+/// Deserializes a request from the UI.
+pub(crate) fn parse<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
     T::deserialize(value).map_err(|error| UiError::because(ErrorCode::BadRequest, error))
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+/// Deserializes a node's reply. As in the API's client, an unreadable reply counts as a lost one.
+fn parse_reply<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
+    T::deserialize(value).map_err(|error| UiError::because(ErrorCode::ConnectionLost, error))
+}
+
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

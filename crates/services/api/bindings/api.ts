@@ -6,6 +6,7 @@ export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
 export const REAL_MONEY_WARNING = "Testnets only. Don't use real money yet.";
+export const NOTHING_CHANGED = "Nothing was changed. The node is running as before.";
 
 export const GUIDES = {
   windows: "https://prysm.offchainlabs.com/docs/get-started/quickstart/",

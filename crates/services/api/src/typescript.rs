@@ -102,6 +102,9 @@ fn bindings() -> String {
     let warning = REAL_MONEY_WARNING.unwrap_or_default();
     writeln!(text, "export const REAL_MONEY_WARNING = {warning:?};").unwrap();
 
+    let nothing_changed = hearth_text::text!("error.nothingChanged");
+    writeln!(text, "export const NOTHING_CHANGED = {nothing_changed:?};").unwrap();
+
     let guides = GUIDES.map(|(system, url)| format!("  {system}: \"{url}\",\n")).concat();
     writeln!(text, "\nexport const GUIDES = {{\n{guides}}};").unwrap();
 

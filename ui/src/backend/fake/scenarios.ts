@@ -594,7 +594,7 @@ export const SCENARIOS = {
     const error = {
       code: "not_ready" as const,
       message: "Validator 0x8d30…9a87 signed recently.",
-      stake: "Nothing was registered, and nothing was sent to the chain.",
+      stake: "This step didn't send anything to the chain.",
       remedy: "Permanently stop every client that signs for it, then try again after 14:21.",
       details: null,
     };

@@ -323,7 +323,7 @@ function problem(message: string, remedy: string): UiError {
   return {
     code: "not_ready",
     message,
-    stake: "Nothing was registered, and nothing was sent to the chain.",
+    stake: "This step didn't send anything to the chain.",
     remedy,
     details: null,
   };
