@@ -1,5 +1,5 @@
 //! A whole rehearsal, as the app drives it: over the lines of `hearth demo --rehearse --held`, and
-//! the owner's socket.
+//! the owner's socket. Every reply from a node has to pass the app's review.
 //!
 //! Some steps use the real commands instead, as a user does in a second terminal.
 
@@ -11,17 +11,18 @@
 )]
 
 mod committee;
+mod reviewed_client;
 mod shared_stake;
 
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hearth_api::client::Client;
 use hearth_api::commands::*;
 use hearth_api::error::UiError;
 use hearth_api::forming::FormingStage;
-use hearth_api::message::Role;
 use hearth_api::rehearsal::{
     OWN_NODE, RehearsalCommand, RehearsalMessage, RehearsalRequest, RehearsalState,
 };
@@ -33,6 +34,8 @@ use hearth_tests::{BURN_ADDRESS, hearth, output_text, sign_exit};
 use hearth_types::{ClusterId, Gwei, Root, ValidatorPubkey};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
+
+use reviewed_client::AppReview;
 
 /// Time limit for one step.
 const TIMEOUT: Duration = Duration::from_mins(3);
@@ -154,6 +157,7 @@ struct App {
     lines: Lines<BufReader<ChildStdout>>,
     state: RehearsalState,
     home: PathBuf,
+    review: Arc<AppReview>,
 }
 
 impl App {
@@ -170,8 +174,13 @@ impl App {
             .spawn()
             .unwrap();
         let lines = BufReader::new(process.stdout.take().unwrap()).lines();
-        let mut app =
-            Self { process, lines, state: RehearsalState::default(), home: home.to_owned() };
+        let mut app = Self {
+            process,
+            lines,
+            state: RehearsalState::default(),
+            home: home.to_owned(),
+            review: Arc::default(),
+        };
         assert_eq!(app.read().await, None);
         app
     }
@@ -200,8 +209,14 @@ impl App {
         }
     }
 
+    /// Has the practice wallet send a transaction that the app has reviewed. Returns its hash.
+    async fn send_from_wallet(&mut self, transaction: Transaction) -> Option<Root> {
+        assert!(self.review.reviewer.has_transaction(&transaction), "{transaction:?}");
+        self.send(RehearsalCommand::Pay { transaction }).await.unwrap().hash
+    }
+
     async fn node(&self) -> Client {
-        Client::connect(Path::new(&self.state.folder), Role::Window).await.unwrap()
+        self.review.connect(Path::new(&self.state.folder)).await
     }
 
     /// Runs a command with only the practice node's `--data-dir`. Its environment names the user's
@@ -242,9 +257,11 @@ impl App {
         let deadline = Instant::now() + TIMEOUT;
         let disk = Path::new(&self.state.files).with_file_name(operator.to_string());
         let log = || std::fs::read_to_string(disk.join("hearth.log")).unwrap();
-        let mut node = Client::connect(&disk.join("node"), Role::Window).await.unwrap();
+        let mut node = self.review.connect(&disk.join("node")).await;
         loop {
-            match ask(&mut node).await {
+            let result = ask(&mut node).await;
+            self.review.assert_nothing_rejected();
+            match result {
                 Ok(Some(result)) => return result,
                 other => assert!(
                     Instant::now() < deadline,
@@ -316,7 +333,7 @@ impl App {
             Ok(reply.request.zip(reply.transaction))
         });
         let (request, transaction) = prepared.await;
-        let hash = self.send(RehearsalCommand::Pay { transaction }).await.unwrap().hash;
+        let hash = self.send_from_wallet(transaction).await;
         let report = ReportStakeRequest { request, result: WalletResult::Sent { hash } };
         self.node().await.report_stake(report).await.unwrap();
     }

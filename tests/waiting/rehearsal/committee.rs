@@ -49,7 +49,7 @@ async fn owner_friend_and_two_professionals_follow_the_checklist_to_an_attestati
     // The ceremony needs the friend's connection again.
     app.send(RehearsalCommand::Stop { operator: OWN_NODE }).await.unwrap();
     app.send(RehearsalCommand::Start { operator: OWN_NODE }).await.unwrap();
-    app.due(Action::AdmitOwner).await;
+    app.prepare_for(Action::AdmitOwner).await;
     app.succeeds(&["cluster", "committee", "send", "--browser", "--yes"]).await;
     assert_eq!(app.state.operators.len(), 3, "no professional runs before the directory is loaded");
     app.perform(SsvTask::LoadDirectory).await;
@@ -88,9 +88,7 @@ async fn owner_friend_and_two_professionals_follow_the_checklist_to_an_attestati
     let added = app
         .perform(SsvTask::Prepare { subject, operators: Vec::new(), change, preview: false })
         .await;
-    app.send(RehearsalCommand::Pay { transaction: added.prepared.unwrap().transaction })
-        .await
-        .unwrap();
+    app.send_from_wallet(added.prepared.unwrap().transaction).await;
 
     app.checklist("an attestation on the chain", |committee| committee.finished).await;
     let watched =
@@ -140,18 +138,17 @@ impl App {
             .unwrap();
     }
 
-    async fn pay_for(&mut self, action: Action) {
+    async fn prepare_for(&self, action: Action) -> Transaction {
         self.due(action).await;
-        let prepared = self
-            .node()
-            .await
-            .committee(CommitteeRequest::Prepare { days: None })
-            .await
-            .unwrap()
-            .prepared;
-        self.send(RehearsalCommand::Pay { transaction: prepared.unwrap().transaction })
-            .await
-            .unwrap();
+        // Like the UI, only ask for days of fees when registering the validators.
+        let days = if action == Action::Register { Some(180) } else { None };
+        let reply = self.node().await.committee(CommitteeRequest::Prepare { days }).await.unwrap();
+        reply.prepared.unwrap().transaction
+    }
+
+    async fn pay_for(&mut self, action: Action) {
+        let transaction = self.prepare_for(action).await;
+        self.send_from_wallet(transaction).await;
     }
 
     async fn perform(&self, task: SsvTask) -> SsvReply {

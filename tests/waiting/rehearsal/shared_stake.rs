@@ -23,8 +23,13 @@ async fn four_members_get_their_parts_of_stake_and_rewards() {
     app.back_up(cluster).await;
     assert!(!app.stake("the plan", Some).await.allows(SharedKind::Pay));
 
+    // The command line takes two of the steps, after the app has reviewed them and backed out.
+    assert!(app.prepare(SharedAction::Trial { wallet: None }).await.message.is_some());
     app.succeeds(&["safe", "trial", "--browser", "--yes"]).await;
     app.act(SharedAction::Create { reserve: None }).await;
+    assert!(app.prepare(SharedAction::Pay).await.transaction.is_some());
+    let canceled = SharedChange::Sent { result: WalletResult::NotSent };
+    tell(&mut app.node().await, canceled).await.unwrap();
     app.succeeds(&["safe", "pay", "--browser", "--yes"]).await;
     // The small deposit, and the rest.
     for _ in 0..2 {
@@ -61,6 +66,13 @@ async fn four_members_get_their_parts_of_stake_and_rewards() {
     assert_eq!((stake.obstacle, stake.unknown_transaction), (None, None));
     let paid_out = |stake: SharedStakeView| stake.own()?.paid_out_wei?.nonzero();
     assert_eq!(app.stake("the own payout", paid_out).await, Wei::new(due[0]));
+
+    // A receipt's hash is in a field named `transaction`, which the review must let through.
+    app.stake("the payout's receipt", |stake| {
+        let mut receipts = stake.history.into_iter();
+        receipts.find(|receipt| receipt.kind == Some(SharedKind::Payout))?.transaction
+    })
+    .await;
 }
 
 fn balance(stake: &SharedStakeView) -> Option<u128> {
@@ -107,21 +119,27 @@ impl App {
         .await
     }
 
+    /// Gets an action's transaction or message as soon as the node allows it.
+    async fn prepare(&self, action: SharedAction) -> PrepareSharedReply {
+        self.until(&format!("{action:?}"), async |node| {
+            let cluster = node.status(StatusRequest {}).await?.clusters[0].id;
+            let request = PrepareSharedRequest::new(Some(cluster), action.clone());
+            let seen = Some(node.prepare_shared(request.clone()).await?.hash);
+            node.prepare_shared(PrepareSharedRequest { seen, ..request }).await.map(Some)
+        })
+        .await
+    }
+
     /// Takes an action as soon as the node allows it. Returns its hash.
     async fn act(&mut self, action: SharedAction) -> Root {
-        let request = PrepareSharedRequest::new(None, action);
-        let what = format!("{:?}", request.action);
-        let prepared = self.until(&what, async |node| {
-            let seen = Some(node.prepare_shared(request.clone()).await?.hash);
-            node.prepare_shared(PrepareSharedRequest { seen, ..request.clone() }).await.map(Some)
-        });
-        let PrepareSharedReply { hash, message, transaction, .. } = prepared.await;
+        let PrepareSharedReply { hash, message, transaction, .. } = self.prepare(action).await;
         if let Some(message) = message {
+            assert!(self.review.reviewer.has_message(&message), "{message:?}");
             let signature =
                 self.send(RehearsalCommand::Sign { message }).await.unwrap().signature.unwrap();
             tell(&mut self.node().await, SharedChange::Signed { hash, signature }).await.unwrap();
         } else {
-            self.send(RehearsalCommand::Pay { transaction: transaction.unwrap() }).await.unwrap();
+            self.send_from_wallet(transaction.unwrap()).await;
         }
         hash
     }
