@@ -9,6 +9,7 @@ use std::time::Duration;
 use hearth_beacon::{NodeUrl, download_directly};
 use hearth_obol::enr::Enr;
 use hearth_p2p::{Host, is_relay_url, peer_id_of};
+use hearth_settings::redacted;
 use hearth_types::{Backoff, Jitter};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -60,12 +61,15 @@ pub fn find_relays(host: &Host, relays: &[String], query: &RelayQuery) -> JoinSe
 /// Keeps the host's addresses for one relay up to date. Never returns.
 async fn keep_relay_updated(host: Host, relay: String, query: RelayQuery) {
     if relay.starts_with("http://") {
-        tracing::warn!(relay, "relay URL is unencrypted, addresses can be forged");
+        tracing::warn!(
+            relay = redacted(&relay),
+            "relay URL is unencrypted, addresses can be forged"
+        );
     }
     loop {
         let addresses = find_with_retries(&relay, &query).await;
         if let Err(error) = host.set_relay_addresses(&relay, &addresses) {
-            tracing::warn!(relay, %error, "relay returned unusable addresses");
+            tracing::warn!(relay = redacted(&relay), %error, "relay returned unusable addresses");
         }
         sleep(REFRESH_INTERVAL).await;
     }
@@ -76,7 +80,9 @@ async fn find_with_retries(relay: &str, query: &RelayQuery) -> Vec<String> {
     loop {
         match find(relay, query).await {
             Ok(addresses) => return addresses,
-            Err(reason) => tracing::debug!(relay, reason, "cannot look up relay addresses"),
+            Err(reason) => {
+                tracing::debug!(relay = redacted(relay), reason, "cannot look up relay addresses");
+            }
         }
         sleep(backoff.failed(rand::random())).await;
     }

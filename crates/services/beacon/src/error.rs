@@ -203,6 +203,25 @@ impl Problem {
     pub fn is_unreachable(&self) -> bool {
         matches!(self, Self::Timeout { .. } | Self::Connection(_))
     }
+
+    /// The texts that may quote the server's response.
+    pub(crate) fn server_messages_mut(&mut self) -> Vec<&mut String> {
+        match self {
+            Self::Status { message, failures, .. } => {
+                failures.iter_mut().map(|failure| &mut failure.message).chain([message]).collect()
+            }
+            Self::NotYet(message) | Self::Call { message, .. } | Self::Malformed(message) => {
+                vec![message]
+            }
+            Self::Timeout { .. }
+            | Self::Connection(_)
+            | Self::TooLong { .. }
+            | Self::Wrong(_)
+            | Self::Spec(_)
+            | Self::Syncing { .. }
+            | Self::Optimistic => Vec::new(),
+        }
+    }
 }
 
 /// Whether a rejection's message suggests that the same request may succeed later. Source:

@@ -381,39 +381,38 @@ impl ExecutionClient {
             .await
         {
             Ok(body) => body,
-            Err(error) => return extract_rpc_error(error).map(Err),
+            Err(error) => return self.extract_rpc_error(error).map(Err),
         };
         let reply: Reply<T> = serde_json::from_slice(&body)
             .map_err(|_| self.malformed(route, "no JSON-RPC reply"))?;
         Ok(reply.error.map_or(Ok(reply.result), Err))
     }
 
+    /// Extracts the JSON-RPC error that some providers send with an HTTP error status.
+    fn extract_rpc_error(&self, mut error: BeaconError) -> Result<RpcError, BeaconError> {
+        let Problem::Status { status, message, .. } = &mut error.problem else { return Err(error) };
+        let Ok(Reply::<Value> { error: Some(rpc_error), .. }) = serde_json::from_str(message)
+        else {
+            return Err(error);
+        };
+
+        // For these statuses, keep the HTTP error. It says more about whether to retry than the
+        // JSON-RPC code does.
+        if matches!(status, 401 | 408 | 429 | 500..) {
+            *message = self.http.quote(&rpc_error.message);
+            return Err(error);
+        }
+        Ok(rpc_error)
+    }
+
     fn call_error(&self, route: Route, rpc_error: &RpcError) -> BeaconError {
-        self.http.error(
-            route,
-            Problem::Call { code: rpc_error.code, message: short(&rpc_error.message) },
-        )
+        let message = self.http.quote(&rpc_error.message);
+        self.http.error(route, Problem::Call { code: rpc_error.code, message })
     }
 
     fn malformed(&self, route: Route, what: &str) -> BeaconError {
         self.http.error(route, Problem::Malformed(what.to_owned()))
     }
-}
-
-/// Extracts the JSON-RPC error that some providers send with an HTTP error status.
-fn extract_rpc_error(mut error: BeaconError) -> Result<RpcError, BeaconError> {
-    let Problem::Status { status, message, .. } = &mut error.problem else { return Err(error) };
-    let Ok(Reply::<Value> { error: Some(rpc_error), .. }) = serde_json::from_str(message) else {
-        return Err(error);
-    };
-
-    // For these statuses, keep the HTTP error. It says more about whether to retry than the
-    // JSON-RPC code does.
-    if matches!(status, 401 | 408 | 429 | 500..) {
-        *message = short(&rpc_error.message);
-        return Err(error);
-    }
-    Ok(rpc_error)
 }
 
 /// Runs `body` through the reply decoders, for [`crate::fuzz`]. Returns the JSON-RPC error if the

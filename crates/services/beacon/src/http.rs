@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use hearth_types::ForkName;
-use hearth_web::{Access, WebFailure, innermost, system_tls};
+use hearth_web::{Access, Secrets, WebFailure, innermost, system_tls};
 use reqwest::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response};
 use rustls::ClientConfig;
@@ -76,6 +76,8 @@ pub(crate) struct Http {
     client: Client,
     base: NodeUrl,
     name: RedactedUrl,
+    /// The secrets in `base`.
+    secrets: Secrets,
     /// For a web service, whether it's reached directly or through the owner's proxy. `None` for a
     /// beacon node or an execution client, whose errors get their advice from the node's status
     /// instead.
@@ -153,7 +155,8 @@ impl Http {
             .pool_max_idle_per_host(8)
             .build()
             .map_err(|error| setup_error(&error.without_url()))?;
-        Ok(Self { client, base, name, web, is_unplugged: AtomicBool::new(false) })
+        let secrets = base.secrets();
+        Ok(Self { client, base, name, secrets, web, is_unplugged: AtomicBool::new(false) })
     }
 
     /// Starts or ends a simulated outage.
@@ -172,16 +175,20 @@ impl Http {
         &self.name
     }
 
-    /// Builds the error for a failed request to this server.
+    /// Builds the error for a failed request to this server. Servers often repeat the path or the
+    /// login of a request that they reject, so this removes the URL's secrets.
     pub(crate) fn error(&self, route: Route, problem: impl Into<Problem>) -> BeaconError {
         let mut problem = problem.into();
-        // A server that doesn't know a path often repeats it, and the path may hold an API key.
-        if self.web.is_none()
-            && let Problem::Status { message, .. } = &mut problem
-        {
-            *message = self.base.redact_path_in(message);
+        for message in problem.server_messages_mut() {
+            *message = self.secrets.remove_from(message);
         }
         BeaconError { node: self.name.clone(), route: route.name, problem }
+    }
+
+    /// Shortens a message from this server for display. The secrets are removed first, because the
+    /// start of one that has been cut off might not be recognized.
+    pub(crate) fn quote(&self, message: &str) -> String {
+        short(&self.secrets.remove_from(&shorten_for_storage(message)))
     }
 
     /// Sends `GET path?query` and returns the body of a successful response. Dropping the future

@@ -8,6 +8,7 @@ use std::str::FromStr;
 
 use hearth_types::typed::bare;
 use hearth_types::{Builder, is_public_address};
+use hearth_web::Secrets;
 use reqwest::Url;
 use thiserror::Error;
 
@@ -101,11 +102,9 @@ impl NodeUrl {
         RedactedUrl(format!("{scheme}://{login}{host}{port}{path}"))
     }
 
-    /// Hides this URL's own path wherever a server's message repeats it.
-    pub(crate) fn redact_path_in(&self, message: &str) -> String {
-        let given = self.0.path();
-        let path = before_routes(given).unwrap_or(given).trim_end_matches('/');
-        if path.is_empty() { message.to_owned() } else { message.replace(path, "/…") }
+    /// Returns the login and the API key, for removing them from a server's messages.
+    pub(crate) fn secrets(&self) -> Secrets {
+        Secrets::in_address(self.0.as_str())
     }
 
     /// Guesses the URL of the execution client that runs next to this beacon node, on the default

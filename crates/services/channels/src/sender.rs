@@ -13,7 +13,7 @@ use hearth_api::channels::ChannelTarget;
 use hearth_api::secret::Secret;
 use hearth_api::text::plain;
 use hearth_text::text;
-use hearth_web::{Access, WebFailure, system_tls};
+use hearth_web::{Access, Secrets, WebFailure, system_tls};
 use reqwest::header::RETRY_AFTER;
 use reqwest::{Client, ClientBuilder, RequestBuilder, Url};
 use rustls::ClientConfig;
@@ -216,28 +216,8 @@ fn connection_error(error: &(dyn std::error::Error + 'static), access: Access) -
 
 /// Removes the target's secrets from an error, because servers may repeat the request.
 fn without_secrets(error: DeliveryError, target: &ChannelTarget) -> DeliveryError {
-    let secrets: Vec<&str> = match target {
-        ChannelTarget::Webhook { url } => {
-            // Any part of the path may be a secret. Short parts are words such as `api`.
-            let parts =
-                url.reveal().split(['/', '?', '&', '=', '@']).filter(|part| part.len() >= 6);
-            std::iter::once(url.reveal()).chain(parts.filter(|part| !part.ends_with(':'))).collect()
-        }
-        ChannelTarget::Ntfy { topic, token, .. } => [Some(topic), token.as_ref()]
-            .into_iter()
-            .flatten()
-            .map(|secret| secret.reveal())
-            .collect(),
-        ChannelTarget::Telegram { token, .. } => vec![token.reveal()],
-        ChannelTarget::Email { password, .. } => {
-            password.iter().map(|secret| secret.reveal()).collect()
-        }
-    };
-
-    let cleaned = |text: String| {
-        let known = secrets.iter().filter(|secret| !secret.is_empty());
-        plain(&known.fold(text, |text, secret| text.replace(secret, "…")), QUOTED_CHARS)
-    };
+    let secrets = secrets_of(target);
+    let cleaned = |text: String| plain(&secrets.remove_from(&text), QUOTED_CHARS);
     match error {
         DeliveryError::Refused { status, said, wait } => {
             DeliveryError::Refused { status, said: cleaned(said), wait }
@@ -245,4 +225,31 @@ fn without_secrets(error: DeliveryError, target: &ChannelTarget) -> DeliveryErro
         DeliveryError::Silent => DeliveryError::Silent,
         DeliveryError::Failed(said) => DeliveryError::Failed(cleaned(said)),
     }
+}
+
+fn secrets_of(target: &ChannelTarget) -> Secrets {
+    let mut secrets = Secrets::default();
+    match target {
+        ChannelTarget::Webhook { url } => secrets.add_address(url.reveal()),
+        ChannelTarget::Ntfy { server, topic, token } => {
+            secrets.add_address(server);
+            secrets.add(topic.reveal());
+            if let Some(token) = token {
+                secrets.add(token.reveal());
+            }
+        }
+        ChannelTarget::Telegram { server, chat, token } => {
+            secrets.add_address(server);
+            secrets.add(token.reveal());
+            // The chat ID identifies the user, and errors end up in logs that get shared.
+            secrets.add(chat);
+        }
+        ChannelTarget::Email { user: Some(user), password: Some(password), .. } => {
+            secrets.add(password.reveal());
+            // `AUTH PLAIN` sends the login in this form.
+            secrets.add(&format!("\0{user}\0{}", password.reveal()));
+        }
+        ChannelTarget::Email { .. } => {}
+    }
+    secrets
 }

@@ -169,6 +169,24 @@ async fn rejection_has_no_secrets_and_redirects_are_not_followed() {
     }
 }
 
+// Shows: no-secret-output
+#[tokio::test]
+async fn rejection_repeats_no_login_and_no_chat_id() {
+    let sender = AlertSender::new().unwrap();
+    let silent = AlertMessage { title: String::new(), text: String::new(), ..message() };
+
+    let (url, _heard) = server("/", StatusCode::FORBIDDEN).await;
+    let server_with_login = url.replace("://", "://maya:pw(hunter3)@");
+    let target =
+        ChannelTarget::Ntfy { server: server_with_login, topic: "ours".into(), token: None };
+    let error = sender.deliver(&target, &silent).await.unwrap_err().to_string();
+    assert!(error.contains("Basic …"), "{error}");
+
+    let (url, _heard) = server("/bot12:hunter2/sendMessage", StatusCode::FORBIDDEN).await;
+    let error = sender.deliver(&telegram(url), &silent).await.unwrap_err().to_string();
+    assert!(error.contains(r#""chat_id":"…""#), "{error}");
+}
+
 #[tokio::test]
 async fn error_of_a_missing_server_has_no_secrets() {
     let sender = AlertSender::new().unwrap();

@@ -8,6 +8,7 @@ use hearth_types::typed::items;
 use toml::de::{DeTable, DeValue};
 
 use crate::file::MAX_BATTERY_LIMIT;
+use crate::secrets::secrets_in;
 use crate::settings::{FILE_NAME, Settings, SettingsError, first_faults, line_of, read_text};
 
 /// Size of the graffiti in a block.
@@ -31,10 +32,9 @@ pub(crate) fn reasons(settings: &Settings) -> Vec<String> {
 struct Fault {
     /// Key in the file.
     key: &'static str,
-    /// The value as given, used to find its line. It isn't printed, because it may contain a
-    /// password.
+    /// The value as given, used to find its line. It may contain a password.
     value: String,
-    /// What's wrong, and what the value should look like.
+    /// What's wrong, and what the value should look like. It may quote the value.
     reason: String,
 }
 
@@ -45,7 +45,11 @@ fn faults_of_values(settings: &Settings, text: &str) -> Vec<String> {
         Some(line) => format!("line {line} of {FILE_NAME}, {}", fault.key),
         None => fault.key.to_owned(),
     };
-    first_faults(faults(settings).iter().map(|fault| format!("{}: {}", place(fault), fault.reason)))
+    let reason =
+        |fault: &Fault| secrets_in(&fault.value.as_str().into()).remove_from(&fault.reason);
+    first_faults(
+        faults(settings).iter().map(|fault| format!("{}: {}", place(fault), reason(fault))),
+    )
 }
 
 fn faults(settings: &Settings) -> Vec<Fault> {
@@ -132,7 +136,7 @@ mod tests {
     #[test]
     fn all_invalid_values_are_reported_together() {
         let text = "beacon-nodes = ['http://a:1', 'ftp://maya:hunter2@b']\nlisten = ['3610']\ngraffiti = 'more than the thirty-two bytes of a block'\n\
-                    validator-api = '0.0.0.0:3600'\nrelays = ['relay.example']\nobol-api = 'api.example'\n\
+                    validator-api = '0.0.0.0:3600'\nrelays = ['maya:hunter2@relay.example']\nobol-api = 'api.example'\n\
                     [peers]\n3 = ['h:1']\n2 = ['h']\n";
         let mut settings: Settings = toml::from_str(text).unwrap();
         let faults = faults_of_values(&settings, text);

@@ -8,7 +8,7 @@
 //! edit      turns a typed value into the file's text
 //! limits    checks of values that a start would accept, but not use
 //! risks     changes that need a confirmation
-//! secrets   hides logins and tokens
+//! secrets   finds and hides the secrets of each kind of setting
 //! ```
 
 mod change;
@@ -30,7 +30,7 @@ pub(crate) use self::change::{Outcome, change};
 pub use self::limits::as_settings_request;
 pub(crate) use self::list::{Running, list, overrides};
 pub(crate) use self::risks::is_always_risky;
-pub use self::secrets::has_secret;
+pub use self::secrets::{has_secret, secrets_in_files};
 
 /// Lists the settings in the files of the data directory `home`.
 pub fn list_files(home: &Path, target: &ConfigTarget) -> Result<ConfigReply, UiError> {

@@ -9,6 +9,7 @@
 //! check              validates them before the node starts
 //! file               edits the file
 //! keys, config       access to each setting by name, for `hearth config`
+//! secrets            hides the logins and API keys in addresses
 //! handle             shows and changes the settings of a running node
 //! display            validator labels and explorer links, kept in the same file
 //! portable           the settings that a backup takes to another computer
@@ -31,6 +32,7 @@ mod handle;
 pub mod keys;
 pub mod obol_relays;
 pub mod portable;
+mod secrets;
 mod settings;
 mod testnet;
 pub mod this_computer;
@@ -39,6 +41,7 @@ pub use check::check_settings;
 pub use display::DisplayHandle;
 pub use file::{add_missing, rewrite, url_remedy};
 pub use handle::SettingsHandle;
+pub use secrets::redacted;
 pub use settings::{
     FILE_NAME, GasLimitOutOfRange, InvalidBuilders, PROPOSER_CONFIG, PrivateSsvNetwork, Settings,
     SettingsError, SsvSettings, TooLarge, builders_at, check_gas_limit, check_size, first_faults,

@@ -9,6 +9,7 @@
 //! proxy_settings  finds the proxy in the environment or the system settings
 //! failure         explains why a request got no response
 //! route           queries the routing table
+//! secrets         removes an address's login and API key from a text
 //! ```
 //!
 //! Invariants:
@@ -20,6 +21,7 @@ mod access;
 mod failure;
 mod proxy_settings;
 mod route;
+mod secrets;
 
 use std::sync::Arc;
 
@@ -32,6 +34,7 @@ pub use access::Access;
 pub use failure::{WebFailure, innermost};
 pub use proxy_settings::https_proxy;
 pub use route::source_address;
+pub use secrets::{HIDDEN, Secrets, address_has_secret};
 
 /// The system's root certificates can't be read.
 #[derive(Clone, Debug, Error)]

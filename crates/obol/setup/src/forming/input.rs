@@ -16,7 +16,7 @@ use hearth_obol::cluster::payee_on;
 use hearth_p2p::{
     check_listen_address, check_peer_address, check_relay_address, free_ports, is_relay_url,
 };
-use hearth_settings::Settings;
+use hearth_settings::{Settings, redacted};
 use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
 use hearth_types::{Network, Networks, is_public_address};
 use minicbor::{Decode, Encode};
@@ -285,9 +285,9 @@ impl LocalNode {
             return Ok(self);
         }
         for relay in self.relays.iter().filter(|relay| is_relay_url(relay)) {
-            let found = find(relay, &RelayQuery::default())
-                .await
-                .map_err(|error| Refusal::UnusableRelay.because(format!("{relay}: {error}")))?;
+            let found = find(relay, &RelayQuery::default()).await.map_err(|error| {
+                Refusal::UnusableRelay.because(format!("{}: {error}", redacted(relay)))
+            })?;
             // This version only supports relays over TCP.
             let usable = found.iter().find(|address| check_relay_address(address).is_ok());
             self.addresses.extend(usable.map(|address| format!("{address}{CIRCUIT_SUFFIX}")));

@@ -118,6 +118,39 @@ async fn execution_client_gets_its_own_advice_without_its_credentials() {
     }
 }
 
+// Shows: no-secret-output
+#[tokio::test]
+async fn secrets_that_a_client_repeats_are_removed_from_its_error() {
+    let node = FakeNode::healthy().await;
+    let url = node.url_with("maya:pw(hunter3)", "/v3/hunter2-0123456789");
+    let execution = ExecutionClient::new(url.clone()).unwrap();
+    let beacon = BeaconNode::new(url, PATIENT).unwrap();
+
+    // The API key, the password in two spellings, and the Authorization header.
+    let echo = "no hunter2-0123456789 pw(hunter3) pw%28hunter3%29 bWF5YTpwdyhodW50ZXIzKQ";
+    let rpc_error = |message: &str| format!(r#"{{"error":{{"code":-1,"message":"{message}"}}}}"#);
+    for (status, body) in [
+        (200, rpc_error(echo)),
+        (401, rpc_error(echo)),
+        (401, rpc_error(&echo.replace("pw(", "pw\\u0028"))),
+        // Errors are cut off after 200 characters, which is within the API key here.
+        (200, rpc_error(&format!("{}{echo}", " ".repeat(190)))),
+        (403, echo.to_owned()),
+        (400, format!(r#"{{"message":"no","failures":[{{"index":0,"message":"{echo}"}}]}}"#)),
+        (200, format!(r#"{{"data":"{echo}"}}"#)),
+        (200, format!("<html><title>{echo}</title></html>")),
+    ] {
+        for route in ["", "/eth/v1/node/syncing"] {
+            let path = format!("/v3/hunter2-0123456789{route}");
+            node.script(&path, [Act::Say(status, body.clone())]);
+        }
+        let errors = [execution.chain_id().await.unwrap_err(), beacon.syncing().await.unwrap_err()];
+        let shown = format!("{:?}", errors.map(|error| error.problem));
+        assert!(shown.contains("no …"), "{body}: {shown}");
+        assert!(!shown.contains("hunter") && !shown.contains("bWF5"), "{body}: {shown}");
+    }
+}
+
 #[tokio::test]
 async fn search_lists_a_rejected_host_name_but_no_web_page() {
     let node = FakeNode::healthy().await;

@@ -4,14 +4,15 @@ use hearth_model::error::{ErrorCode, UiError};
 use hearth_model::text::plain;
 use hearth_text::text;
 use hearth_types::typed::{bare, items};
+use hearth_web::HIDDEN;
 use serde_json::Value as Json;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value};
 use toml_parser::Source;
 use toml_parser::lexer::TokenKind;
 
-use super::secrets::{HIDDEN, redacted};
 use crate::file::put;
 use crate::keys::{KeyPath, Kind};
+use crate::secrets::redacted;
 
 /// Turns off a list or an optional setting, as in `hearth run --time-servers off`.
 const OFF: &str = "off";

@@ -9,9 +9,9 @@ use hearth_model::settings::{ConfigProblem, ConfigTarget};
 use serde::Deserialize;
 use toml::{Table, Value};
 
-use super::secrets::without_quoted_secrets;
 use crate::check::reasons;
 use crate::keys::{KeyPath, suggest};
+use crate::secrets::secrets_in;
 use crate::settings::{FILE_NAME, Settings, read_text, syntax_error};
 
 /// The `[ssv]` table, the only one whose entries are separate settings.
@@ -122,9 +122,14 @@ impl SettingsFile {
                 }
                 Err(error) => vec![describe_malformed(&key.join("."), &error)],
             };
+            if reasons.is_empty() {
+                continue;
+            }
+
+            let secrets = secrets_in(value);
             problems.extend(reasons.iter().map(|reason| ConfigProblem {
                 key: key.join("."),
-                reason: without_quoted_secrets(reason),
+                reason: secrets.remove_from(reason),
                 file: path.display().to_string(),
                 cluster: cluster.clone(),
             }));

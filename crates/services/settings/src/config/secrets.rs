@@ -1,16 +1,15 @@
-//! Hides the logins and tokens in settings.
+//! Finds and hides the secrets of each kind of setting.
 
-use hearth_beacon::NodeUrl;
+use std::path::Path;
+
+use hearth_home::folder::cluster_folders;
 use hearth_types::typed::{bare, items};
+use hearth_web::{HIDDEN, Secrets};
 use serde_json::Value;
 
-use crate::keys::Kind;
-
-/// Replaces a secret.
-pub(super) const HIDDEN: &str = "…";
-
-/// URL path segments that can't be a token. Versions such as `v1` can't be one either.
-const PUBLIC_SEGMENTS: &[&str] = &["", "api", "enr", "eth", "mainnet", "hoodi", "sepolia"];
+use crate::keys::{KeyPath, Kind};
+use crate::secrets::{add_secrets, is_piece_of_login, redacted};
+use crate::settings::read_text;
 
 /// Whether a typed value contains a secret. A URL that's already redacted doesn't.
 pub fn has_secret(kind: Kind, typed: &str) -> bool {
@@ -27,9 +26,14 @@ pub fn has_secret(kind: Kind, typed: &str) -> bool {
 pub(super) fn shown(kind: Kind, value: Value) -> Value {
     match (kind, value) {
         (Kind::Token, Value::String(_)) => HIDDEN.into(),
+        (Kind::Url, Value::String(url)) => redacted(&url).into(),
         // The other lists may have a URL by mistake.
-        (Kind::Url | Kind::Urls | Kind::List, Value::String(url)) => redacted(&url).into(),
-        (_, Value::Array(values)) => values.into_iter().map(|value| shown(kind, value)).collect(),
+        (Kind::Urls | Kind::List, Value::Array(values)) => {
+            let addresses: Vec<_> = values.iter().filter_map(Value::as_str).collect();
+            let is_piece = is_piece_of_login(&addresses);
+            let show = |address| if is_piece(address) { HIDDEN.into() } else { redacted(address) };
+            addresses.iter().copied().map(show).collect()
+        }
         (Kind::Map(kind), Value::Object(parts)) => {
             parts.into_iter().map(|(name, value)| (name, shown(*kind, value))).collect()
         }
@@ -37,39 +41,27 @@ pub(super) fn shown(kind: Kind, value: Value) -> Value {
     }
 }
 
-/// Hides an address's login, query, and any path that could hold a token, even if the address isn't
-/// a valid URL.
-pub(super) fn redacted(address: &str) -> String {
-    let (scheme, rest) = address.split_once("://").unwrap_or(("", address));
-    let is_multiaddr = address.starts_with('/') && scheme.is_empty();
-    let has_public_path = rest.split('/').skip(1).all(is_public_segment);
-    if !address.contains(['@', '?', '#']) && (is_multiaddr || has_public_path) {
-        return address.to_owned();
+/// Returns the secrets in the settings files of the data directory `home`, including those under
+/// misspelled keys, in comments, and in files that aren't valid TOML.
+pub fn secrets_in_files(home: &Path) -> Secrets {
+    let mut folders = cluster_folders(home).unwrap_or_default();
+    folders.push(home.to_owned());
+
+    let mut secrets = Secrets::default();
+    for text in folders.iter().filter_map(|folder| read_text(folder).ok()) {
+        for (name, value) in text.parse::<toml::Table>().unwrap_or_default() {
+            match (KeyPath::parse(&name).map(|path| path.kind), &value) {
+                (Ok(Kind::Text | Kind::Map(Kind::Text)), _) => {}
+                (Ok(Kind::Token), toml::Value::String(token)) => secrets.add(token),
+                _ => add_secrets(&mut secrets, &value),
+            }
+        }
+
+        // The parser skips comments and gives up on a broken file, so also look for quoted URLs.
+        let quoted = ['"', '\''].into_iter().flat_map(|quote| text.split([quote, '\n']));
+        for url in items(quoted.filter(|piece| piece.starts_with("http"))) {
+            secrets.add_address(&url);
+        }
     }
-
-    match address.parse::<NodeUrl>() {
-        // `NodeUrl` is displayed without its secrets.
-        Ok(url) => url.to_string(),
-        Err(_) if matches!(scheme, "http" | "https") => format!("{scheme}://{HIDDEN}"),
-        Err(_) => HIDDEN.to_owned(),
-    }
-}
-
-fn is_public_segment(segment: &str) -> bool {
-    let is_version = segment.strip_prefix('v').is_some_and(|number| number.parse::<u8>().is_ok());
-    is_version || PUBLIC_SEGMENTS.contains(&segment)
-}
-
-/// An error's text without the value that it quotes, if that could be a URL with a secret.
-pub(super) fn without_quoted_secrets(reason: &str) -> String {
-    let Some(start) = reason.find(['"', '`']) else { return reason.to_owned() };
-    let (before, rest) = reason.split_at(start);
-    let Some((quoted, after)) = rest.rsplit_once(['"', '`']) else { return reason.to_owned() };
-
-    // A long quote is cut off with `…`, and may have lost its `@`, so hide that too.
-    if quoted.contains(['@', '?', '/']) || after.starts_with(HIDDEN) {
-        format!("{before}\"{HIDDEN}\"{}", after.trim_start_matches(HIDDEN))
-    } else {
-        reason.to_owned()
-    }
+    secrets
 }

@@ -182,6 +182,27 @@ fn secrets_stay_hidden_and_survive_a_change_of_their_list() {
 }
 
 #[test]
+fn mistyped_addresses_are_listed_without_their_secrets() {
+    for (typed, expected) in [
+        ("https://u:pw(hunter2)@a.example/v2/hunter2", json!(["https://…@a.example/…"])),
+        ("a.example/v2/hunter2", json!(["…"])),
+        ("http://a:1 u:hunter2@beacon:5052", json!(["http://a:1", "…"])),
+        ("https://u:hunter2 hunter2 x@a.example", json!(["…", "…", "…"])),
+        ("u:hunter2,x@a.example", json!(["…", "…"])),
+        ("https://hunter2/x@a.example", json!(["https://…"])),
+        ("https://u:pw(hunter2)a.example", json!(["https://…"])),
+        ("https://a.example\\hunter2", json!(["https://a.example/…"])),
+        ("https://a.example /v2/hunter2", json!(["https://a.example", "…"])),
+    ] {
+        // Unlike that of a beacon node, the error about an invalid relay quotes it.
+        let home = Home::new(&format!("relays = '{typed}'"));
+        assert_eq!(home.entry("relays").value, expected, "{typed}");
+        let listed = format!("{:?}", list_files(home.path(), &ConfigTarget::Automatic).unwrap());
+        assert!(!listed.contains("hunter2"), "{listed}");
+    }
+}
+
+#[test]
 fn comments_stay_in_place() {
     let home = Home::new(
         "# ours\nnickname = 'Maya' # short\n# ports\nlisten = [\n  '0.0.0.0:1', # old\n]\nquic = false\n\n\

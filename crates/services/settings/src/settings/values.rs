@@ -13,6 +13,7 @@ use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};
 use toml::de::DeTable;
 
 use super::{Settings, first_faults};
+use crate::secrets::secrets_in;
 
 /// Maximum number of SSV accounts to watch. Each adds requests to the execution client.
 const MAX_OWNERS: usize = 16;
@@ -142,9 +143,11 @@ pub(super) fn malformed_settings(text: &str) -> Vec<String> {
     let values: toml::Table = toml::from_str(text).unwrap_or_default();
     let fault = |key: &toml::Spanned<toml::de::DeString<'_>>| {
         let name = key.get_ref().as_ref();
-        let alone = toml::Table::from_iter([(name.to_owned(), values.get(name)?.clone())]);
+        let value = values.get(name)?;
+        let alone = toml::Table::from_iter([(name.to_owned(), value.clone())]);
         let error = Settings::deserialize(alone).err()?;
-        Some(format!("line {}, {name}: {}", line(key.span().start), error.message().trim_end()))
+        let reason = secrets_in(value).remove_from(error.message().trim_end());
+        Some(format!("line {}, {name}: {reason}", line(key.span().start)))
     };
     first_faults(table.get_ref().keys().filter_map(fault))
 }
@@ -204,6 +207,8 @@ mod tests {
                 |fault: &String| !fault.contains("hunter2") && !fault.contains("8675309");
             assert!(faults.len() == 1 && faults.iter().all(is_silent), "{secret}: {faults:#?}");
         }
+        let faults = malformed_settings("metrics = 'http://maya:hunter2@a:1'");
+        assert!(faults[0].contains("http://…@a:1"), "{faults:#?}");
         let broken = "beacon-nodes = ['http://maya:hunter2@a:1\nnickname = \n";
         let faults = malformed_settings(broken);
         assert!(faults.iter().any(|fault| fault.starts_with("line 1")), "{faults:#?}");
