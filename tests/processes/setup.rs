@@ -111,6 +111,8 @@ fn hearth_in(folder: &Path, arguments: &str) -> (bool, String) {
 fn config_changes_a_running_node(folder: &Path) {
     let (_, option) = hearth_in(folder, "config get time-servers --json");
     assert!(option.contains(r#""source": "command_line""#), "{option}");
+    let (_, report) = hearth_in(folder, "doctor report --preview");
+    assert!(report.contains(r#""source": "command_line""#), "{report}");
 
     assert!(hearth_in(folder, "config set graffiti From home").0);
     assert_eq!(hearth_in(folder, "config get graffiti"), (true, "From home\n".to_owned()));

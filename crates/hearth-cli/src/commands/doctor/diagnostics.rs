@@ -3,6 +3,7 @@
 
 mod collect;
 mod redact;
+mod settings;
 
 use std::io::{Cursor, ErrorKind, Write};
 use std::path::{Path, PathBuf};

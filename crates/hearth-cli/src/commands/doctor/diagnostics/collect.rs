@@ -1,23 +1,30 @@
 //! Collects the contents of a diagnostic report from the running node, or from its files if it's
 //! stopped.
 
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
+use hearth_api::alerts::AlertKind;
+use hearth_api::channels::ChannelKind;
 use hearth_api::client::Client;
 use hearth_api::cluster::{ClusterReply, ClusterRequest};
 use hearth_api::commands::{AlertsReply, AlertsRequest, StatusRequest};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::{LogLine, LogsRequest};
+use hearth_api::settings::{ConfigReply, ConfigRequest, ConfigTarget};
 use hearth_api::view::NodeView;
-use hearth_settings::{Settings, read_text};
+use hearth_settings::config::{list_files, secrets_in_files};
 use jiff::Timestamp;
 use serde::Serialize;
-use serde_json::Value;
 use sysinfo::{MemoryRefreshKind, RefreshKind, System};
 use tokio::time::timeout;
 
 use super::redact::Redactor;
+use super::settings::describe_settings;
 use crate::node::{NodeArguments, log_file};
 
 /// No more log lines are requested once the report has this many bytes of them.
@@ -49,6 +56,7 @@ struct NodeFindings {
     clusters: Vec<ClusterReply>,
     alerts: AlertsReply,
     log: Vec<LogLine>,
+    config: Option<ConfigReply>,
 }
 
 /// Collects the files of a report, with secrets and addresses replaced by placeholders.
@@ -60,8 +68,23 @@ pub(super) async fn collect(node: &NodeArguments) -> anyhow::Result<Vec<ReportFi
     if found.log.is_empty() {
         found.log = log_file::last_lines(&log_file::path(&folder)).unwrap_or_default();
     }
+    build(&folder, found, problem)
+}
 
-    let mut redactor = Redactor::new(&known(std::env::home_dir().as_deref(), &found.clusters))?;
+/// Builds the redacted files. `problem` is the error from querying the node, if any.
+fn build(
+    folder: &Path,
+    found: NodeFindings,
+    problem: Option<UiError>,
+) -> anyhow::Result<Vec<ReportFile>> {
+    let mut known = known(std::env::home_dir().as_deref(), &found.clusters);
+    known.extend(found.telegram_chats());
+    let mut redactor = Redactor::new(secrets_in_files(folder), &known)?;
+
+    // The settings come first, so that the redactor recognizes their hostnames in the other files.
+    let config = found.config.map_or_else(|| list_files(folder, &ConfigTarget::Automatic), Ok);
+    let settings = serde_json::to_string_pretty(&describe_settings(config, &mut redactor))?;
+
     // Show the redactor the full public keys first, so that their shortened forms in the log get
     // the same placeholders.
     for validator in found.clusters.iter().flat_map(|cluster| &cluster.validators) {
@@ -69,7 +92,12 @@ pub(super) async fn collect(node: &NodeArguments) -> anyhow::Result<Vec<ReportFi
     }
 
     let mut view = found.view.unwrap_or_default();
-    let about = about(&folder, &view.node.version, problem);
+    // Other operators name their ntfy servers without a scheme.
+    for contact in view.clusters.iter().flat_map(|cluster| &cluster.absences.contacts) {
+        redactor.address(&contact.goes_to);
+    }
+
+    let about = about(folder, &view.node.version, problem);
     // The checks and the alerts get their own files, so take them out of the status.
     let checks = std::mem::take(&mut view.checks);
     view.alerts.clear();
@@ -77,7 +105,7 @@ pub(super) async fn collect(node: &NodeArguments) -> anyhow::Result<Vec<ReportFi
 
     Ok(vec![
         ReportFile { name: "about.txt", text: redactor.text(&about) },
-        ReportFile { name: "settings.json", text: json(&mut redactor, &settings(&folder))? },
+        ReportFile { name: "settings.json", text: settings },
         ReportFile { name: "status.json", text: json(&mut redactor, &view)? },
         ReportFile { name: "checks.json", text: json(&mut redactor, &checks)? },
         ReportFile { name: "alerts.json", text: json(&mut redactor, &found.alerts)? },
@@ -99,7 +127,27 @@ impl NodeFindings {
                 .extend(node.cluster(ClusterRequest { cluster: Some(cluster) }).await.ok());
         }
         self.alerts = node.alerts(AlertsRequest { past: PAST_ALERTS }).await?;
-        self.latest_lines(&mut node).await
+        self.latest_lines(&mut node).await?;
+        // If the node is too old to know this request, the settings come from its files.
+        self.config = node.config(ConfigRequest::default()).await.ok();
+        Ok(())
+    }
+
+    /// Returns each Telegram chat ID with its placeholder. An alert that has ended can name a
+    /// channel that has since been removed.
+    fn telegram_chats(&self) -> Vec<(String, String)> {
+        let channels = self.view.iter().flat_map(|view| &view.channels);
+        let mut targets: Vec<_> =
+            channels.map(|channel| (channel.kind, &channel.goes_to)).collect();
+        for alert in self.alerts.current.iter().chain(&self.alerts.past) {
+            if let AlertKind::ChannelFails { kind, goes_to, .. } = &alert.kind {
+                targets.push((*kind, goes_to));
+            }
+        }
+
+        targets.retain(|(kind, _)| *kind == ChannelKind::Telegram);
+        let chats: BTreeSet<_> = targets.into_iter().map(|(_, chat)| chat.clone()).collect();
+        chats.into_iter().zip(1..).map(|(chat, n): (_, u32)| (chat, format!("chat-{n}"))).collect()
     }
 
     /// Reads the log backward, one page at a time, until it ends or exceeds [`LOG_BYTES`].
@@ -142,26 +190,6 @@ fn known(home: Option<&Path>, clusters: &[ClusterReply]) -> Vec<(String, String)
     known
 }
 
-/// Returns the settings file as JSON, without its comments, the validators' labels or the validator
-/// API token. If the file is invalid, returns the error message instead.
-fn settings(folder: &Path) -> Value {
-    let text = read_text(folder).unwrap_or_default();
-    match (toml::from_str::<Value>(&text), Settings::load(folder)) {
-        (Ok(mut settings), Ok(_)) => {
-            if let Some(settings) = settings.as_object_mut() {
-                settings.remove("labels");
-                // The redactor could miss the token, because it may look like an ordinary name.
-                if let Some(token) = settings.get_mut("validator-api-token") {
-                    *token = "…".into();
-                }
-            }
-            settings
-        }
-        (_, Err(error)) => Value::String(error.to_string()),
-        (Err(error), _) => Value::String(error.message().to_owned()),
-    }
-}
-
 /// Describes the versions and the computer. `problem` is the error from querying the node, if any.
 fn about(folder: &Path, version: &str, problem: Option<UiError>) -> String {
     let memory = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
@@ -201,44 +229,4 @@ fn json(redactor: &mut Redactor, value: &impl Serialize) -> anyhow::Result<Strin
     let mut value = serde_json::to_value(value)?;
     redactor.json(&mut value);
     Ok(serde_json::to_string_pretty(&value)?)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn settings_are_shown_without_secrets_comments_and_names() {
-        let folder = tempfile::tempdir().unwrap();
-        let label = format!("[labels]\n0x{} = 'Maya and Sam'", "8d".repeat(48));
-        let text = "# paid by Maya\nbeacon-nodes = ['http://maya:hunter2@nas.example:5052/t0ken']\nquic = false\n\
-                    validator-api-token = 'maya-and-sam-are-here'\n[peers]\n2 = ['home.example:3610']\n";
-        std::fs::write(folder.path().join("settings.toml"), format!("{text}{label}")).unwrap();
-        let mut redactor = Redactor::new(&[]).unwrap();
-        let shown: Value =
-            serde_json::from_str(&json(&mut redactor, &settings(folder.path())).unwrap()).unwrap();
-        let expected = serde_json::json!({
-            "beacon-nodes": ["http://…@host-1:5052/…"], "quic": false, "peers": {"2": ["host-2:3610"]},
-            "validator-api-token": "…",
-        });
-        assert_eq!(shown, expected);
-
-        std::fs::write(
-            folder.path().join("settings.toml"),
-            "beacon-nodes = 'http://maya:hunter2@a\n",
-        )
-        .unwrap();
-        let shown = json(&mut redactor, &settings(folder.path())).unwrap();
-        assert!(shown.contains("line 1") && !shown.contains("hunter2"), "{shown}");
-    }
-
-    #[test]
-    fn home_folder_and_user_name_are_replaced() {
-        let known = known(Some(Path::new("/home/maya")), &[]);
-        let mut redactor = Redactor::new(&known).unwrap();
-        assert_eq!(
-            redactor.text("/home/maya/hearth /media/maya/stick"),
-            "~/hearth /media/user/stick"
-        );
-    }
 }

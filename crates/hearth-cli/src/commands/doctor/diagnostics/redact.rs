@@ -2,23 +2,32 @@
 //!
 //! The same value always gets the same placeholder, so a reader can still follow it through the
 //! report. Most values are recognized by their form, which is a regular expression. The caller
-//! lists any others.
+//! lists any others, and the secrets in the settings.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::LazyLock;
 
 use hearth_types::is_private_host;
+use hearth_web::{HIDDEN, Secrets};
 use regex::{Captures, Regex};
 use serde_json::Value;
 
 /// Returns the replacement for a value that has matched a form.
 type Replace = fn(&mut Placeholders, &str) -> String;
 
+/// A URL in running text. Its login and its path can contain punctuation, but its host can't.
+const URL: &str = r#"(?x)
+    [A-Za-z][A-Za-z0-9+.-]*://
+    (?: (?: \\" | [^\s"] )* @ )?
+    (?: \[ [0-9A-Fa-f:.%]* \] | [^\s"'<>()\[\],;/?\#\\] )*
+    (?: [/?\#\\] (?: (?: \\" | [^\s"] )* [^\s"'<>()\[\],;.:\\] )? )?
+"#;
+
 /// The forms of the values to redact, each with its replacement function. They're applied in this
 /// order.
-const FORMS: [(&str, Replace); 11] = [
-    // URLs.
-    (r#"[A-Za-z][A-Za-z0-9+.-]*://(?:\[[0-9A-Fa-f:.%]*\]|[^\s"'<>()\[\],;])*"#, Placeholders::url),
+const FORMS: [(&str, Replace); 13] = [
+    (URL, Placeholders::url),
     // Hostnames in the multiaddrs of relays and peers.
     (r#"/dns(?:4|6|addr)?/[^\s/"']+"#, Placeholders::dns),
     (r"[\w.+-]+@[\w-]+(?:\.[\w-]+)+", |seen, value| seen.placeholder("email", value)),
@@ -34,24 +43,34 @@ const FORMS: [(&str, Replace); 11] = [
         seen.ip(value).unwrap_or_else(|| value.to_owned())
     }),
     (r"[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+:\d{2,5}\b", Placeholders::host_and_port),
+    // A hostname on its own looks like a file name or a word, so it's only recognized if it has
+    // been seen in an address, or if the log names it as a server.
+    (r#""[\w:-]+"|[\w-]+(?:\.[\w-]+)+"#, Placeholders::seen_host),
+    (r#"server="[^"/]+""#, Placeholders::server),
     // Tokens and keys in other encodings.
     (r"[\w-]{32,}", Placeholders::token),
 ];
 
+static COMPILED_FORMS: LazyLock<Result<Vec<(Regex, Replace)>, regex::Error>> =
+    LazyLock::new(|| {
+        FORMS.iter().map(|(form, replace)| Ok((Regex::new(form)?, *replace))).collect()
+    });
+
 /// Replaces values, and remembers their placeholders for the next text.
 pub(super) struct Redactor {
+    secrets: Secrets,
     /// Matches the strings that the caller has listed. `None` if there aren't any.
     known: Option<Regex>,
     /// The replacements for those strings, keyed by the string in lowercase.
     replacements: BTreeMap<String, String>,
-    forms: Vec<(Regex, Replace)>,
+    forms: &'static [(Regex, Replace)],
     seen: Placeholders,
 }
 
 impl Redactor {
     /// `known` lists strings that no form describes, such as the home directory, each with its
     /// replacement.
-    pub(super) fn new(known: &[(String, String)]) -> Result<Self, regex::Error> {
+    pub(super) fn new(secrets: Secrets, known: &[(String, String)]) -> Result<Self, regex::Error> {
         let replacements: BTreeMap<_, _> =
             known.iter().map(|(text, shown)| (text.to_lowercase(), shown.clone())).collect();
         let mut texts: Vec<_> = replacements.keys().filter(|text| !text.is_empty()).collect();
@@ -62,16 +81,14 @@ impl Redactor {
             .then(|| Regex::new(&format!("(?i){}", texts.join("|"))))
             .transpose()?;
 
-        let forms =
-            FORMS.iter().map(|(form, replace)| Regex::new(form).map(|form| (form, *replace)));
-        let forms = forms.collect::<Result<_, regex::Error>>()?;
-        Ok(Self { known, replacements, forms, seen: Placeholders::default() })
+        let forms = COMPILED_FORMS.as_deref().map_err(Clone::clone)?;
+        Ok(Self { secrets, known, replacements, forms, seen: Placeholders::default() })
     }
 
-    /// Redacts a text: first the known strings, and then each form in turn.
+    /// Redacts a text: first the secrets, then the known strings, and then each form in turn.
     pub(super) fn text(&mut self, text: &str) -> String {
-        let Self { known, replacements, forms, seen } = self;
-        let mut text = text.to_owned();
+        let Self { secrets, known, replacements, forms, seen } = self;
+        let mut text = secrets.remove_from(text);
         if let Some(known) = known {
             let replacement = |found: &Captures<'_>| {
                 replacements.get(&value(found).to_lowercase()).cloned().unwrap_or_default()
@@ -86,14 +103,33 @@ impl Redactor {
         text
     }
 
+    /// Redacts a value that's known to be an address, even if it's just a hostname.
+    pub(super) fn address(&mut self, address: &str) -> String {
+        let shown = self.text(address);
+        let is_hostname = shown == address
+            && address.contains(char::is_alphabetic)
+            && !address.contains('/')
+            && !address.contains(HIDDEN);
+        if is_hostname { self.seen.address(address) } else { shown }
+    }
+
     /// Redacts all strings and field names in a JSON value.
     pub(super) fn json(&mut self, value: &mut Value) {
+        self.json_with(value, Self::text);
+    }
+
+    /// Like [`Self::json`], for a value whose strings are all addresses.
+    pub(super) fn addresses(&mut self, value: &mut Value) {
+        self.json_with(value, Self::address);
+    }
+
+    fn json_with(&mut self, value: &mut Value, redact: fn(&mut Self, &str) -> String) {
         match value {
-            Value::String(text) => *text = self.text(text),
-            Value::Array(items) => items.iter_mut().for_each(|item| self.json(item)),
+            Value::String(text) => *text = redact(self, text),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.json_with(item, redact)),
             Value::Object(fields) => {
                 let redacted = std::mem::take(fields).into_iter().map(|(name, mut value)| {
-                    self.json(&mut value);
+                    self.json_with(&mut value, redact);
                     (self.text(&name), value)
                 });
                 *fields = redacted.collect();
@@ -149,23 +185,42 @@ impl Placeholders {
             return "hearth://…".into();
         }
 
+        let (login, rest) = rest.rsplit_once('@').map_or(("", rest), |(_, rest)| ("…@", rest));
         let end = rest.find(['/', '?', '#', '\\']).unwrap_or(rest.len());
-        let authority = rest.get(..end).unwrap_or_default();
+        let address = rest.get(..end).unwrap_or_default().trim_end_matches(['.', ':']);
         let path = rest.get(end..).unwrap_or_default();
 
-        let (login, address) =
-            authority.rsplit_once('@').map_or(("", authority), |(_, host)| ("…@", host));
-        let address = address.trim_end_matches(['.', ':']);
+        let path = if path.len() > 1 { "/…" } else { path };
+        format!("{scheme}://{login}{}{path}", self.address(address))
+    }
 
+    /// Redacts a host, keeping its port if it has one.
+    fn address(&mut self, address: &str) -> String {
         let is_port =
             |port: &str| !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
-        let (host, port) = match address.rsplit_once(':') {
-            Some((host, port)) if is_port(port) => (host, format!(":{port}")),
-            _ => (address, String::new()),
-        };
+        match address.rsplit_once(':') {
+            Some((host, port)) if is_port(port) => format!("{}:{port}", self.host(host)),
+            _ => self.host(address),
+        }
+    }
 
-        let path = if path.len() > 1 { "/…" } else { path };
-        format!("{scheme}://{login}{}{port}{path}", self.host(host))
+    /// Redacts a name, which may be in quotes, if it already has a placeholder.
+    fn seen_host(&mut self, text: &str) -> String {
+        let name = text.trim_matches('"');
+        match self.by_value.get(&name.to_lowercase()) {
+            Some(placeholder) => text.replace(name, placeholder),
+            None => text.to_owned(),
+        }
+    }
+
+    /// Redacts a log field such as `server="time.example"`, unless an earlier form already has.
+    fn server(&mut self, field: &str) -> String {
+        let address = field.split('"').nth(1).unwrap_or_default();
+        let host = address.split(':').next().unwrap_or_default().trim_matches(['[', ']']);
+        if self.by_value.values().any(|placeholder| placeholder == host) {
+            return field.to_owned();
+        }
+        format!("server=\"{}\"", self.address(address))
     }
 
     fn dns(&mut self, address: &str) -> String {
@@ -188,7 +243,9 @@ impl Placeholders {
         match self.ip(bare) {
             Some(ip) if ip == bare => host.to_owned(),
             Some(ip) => ip,
-            None if bare.is_empty() || bare.eq_ignore_ascii_case("localhost") => bare.to_owned(),
+            None if matches!(bare, "" | HIDDEN) || bare.eq_ignore_ascii_case("localhost") => {
+                bare.to_owned()
+            }
             None => self.placeholder("host", bare),
         }
     }
@@ -262,8 +319,6 @@ impl Placeholders {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
-
     use proptest::prelude::*;
     use serde_json::json;
 
@@ -271,17 +326,10 @@ mod tests {
 
     const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
-    /// Redactor without placeholders. All tests share one, because its expressions take longer to
-    /// compile than to use.
-    fn redactor() -> MutexGuard<'static, Redactor> {
-        static SHARED: LazyLock<Mutex<Redactor>> = LazyLock::new(|| {
-            let known = [("/home/maya", "~"), ("/maya", "/user"), ("1284310", "validator-1")];
-            let known = known.map(|(text, shown)| (text.to_owned(), shown.to_owned()));
-            Mutex::new(Redactor::new(&known).unwrap())
-        });
-        let mut redactor = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
-        redactor.seen = Placeholders::default();
-        redactor
+    fn redactor() -> Redactor {
+        let known = [("/home/maya", "~"), ("/maya", "/user"), ("1284310", "validator-1")];
+        let known = known.map(|(text, shown)| (text.to_owned(), shown.to_owned()));
+        Redactor::new(Secrets::default(), &known).unwrap()
     }
 
     // Shows: redacted-report
@@ -318,6 +366,22 @@ mod tests {
             ),
             ("URL with IPv6", "http://[2001:db8::1]:5052, next", "http://ip-1:5052, next"),
             ("shown URL", "https://…@rpc.example/…", "https://…@host-1/…"),
+            (
+                "punctuation in a login and a path",
+                r#"(https://u:a(b),'c'/d\"e@rpc.example/f(g),h), next="i@j""#,
+                r#"(https://…@host-1/…), next="i@j""#,
+            ),
+            ("hidden URL", "https://…", "https://…"),
+            (
+                "hostname that was seen in a URL",
+                "https://rpc.example: not valid for rpc.example, see settings.toml",
+                "https://host-1 not valid for host-1, see settings.toml",
+            ),
+            (
+                "time servers",
+                r#"server="time.example:123" server="timebox" server="time.example""#,
+                r#"server="host-1:123" server="host-2" server="host-1""#,
+            ),
             ("invitation", "hearth://join/1/aBc", "hearth://…"),
             (
                 "multiaddress",
