@@ -47,6 +47,7 @@ function options(command) {
   const name = command.join(" ");
   const lines = [name];
   for (const part of help.slice(help.indexOf("Usage:")).split(/\n(?=[A-Z].*:\n)/).slice(1)) {
+    if (/^Examples?:/.test(part)) continue;
     if (/^.*\n {2}[a-z]/.test(part)) {
       for (const [, below] of part.matchAll(/^ {2}([a-z][\w-]*)/gm)) {
         if (below !== "help") lines.push(...options([...command, below]));
@@ -54,7 +55,7 @@ function options(command) {
       continue;
     }
     for (const entry of part.split(/\n(?= {2,6}(?:-|<|\[))/).slice(1)) {
-      const [, short, long, value] = /^ *(?:(-\w)(?:, )?)?(--[\w-]+)?(?:[ =]?(\[?=?<[^>]+>\]?(?:\.{3})?|\[[A-Z_]+\]))?/.exec(entry);
+      const [, short, long, value] = /^ *(?:(-\w)(?:, )?)?(--[\w-]+)?(?:[ =]?(\[?=?<[^>]+>\]?(?:\.{3})?|\[[A-Z_|]+\]))?/.exec(entry);
       const text = entry.replace(/\s+/g, " ");
       const found = (what) => new RegExp(`\\[${what}: ([^\\]]*)\\]`).exec(text)?.[1];
       const fields = {
@@ -129,11 +130,11 @@ class Connection {
 }
 
 /** A connection to the node of a folder, and the lines of its calls. */
-async function session(node) {
+async function session(node, role = "window") {
   const socket = join(node, "run/hearth.sock");
-  // A window of the same version has the level of the node.
-  const first = new Connection(socket, { protocol: 1, build: "0.1.0", role: "window" });
-  const hello = { ...(await first.hello).hello, role: "window" };
+  // A client of the same version has the node's API level.
+  const first = new Connection(socket, { protocol: 1, build: "0.1.0", role });
+  const hello = { ...(await first.hello).hello, role };
   first.close();
   const connection = new Connection(socket, hello);
   const lines = [{ hello }, await connection.hello];
@@ -349,24 +350,47 @@ async function practiceRun(home) {
   return run;
 }
 
-/** A shared stake whose four members have paid. Its first deposit is executed, and the second is signed. */
+/** A proxy for an execution client. It refuses requests for event logs before `firstBlock`, as a pruned client does. */
+async function pruningProxy(upstream) {
+  const proxy = { firstBlock: 0 };
+  proxy.server = createServer(async (request, response) => {
+    const body = Buffer.concat(await request.toArray());
+    const { id, method, params } = JSON.parse(body);
+    const headers = { "content-type": "application/json" };
+    if (method === "eth_getLogs" && Number(params[0].fromBlock) < proxy.firstBlock) {
+      const error = { code: 4444, message: "pruned history unavailable" };
+      return response.writeHead(200, headers).end(JSON.stringify({ jsonrpc: "2.0", id, error }));
+    }
+
+    const reply = await fetch(upstream, { method: "POST", headers, body }).then((reply) => reply.text(), () => "");
+    response.writeHead(200, headers).end(reply);
+  });
+  await new Promise((done) => proxy.server.listen(0, "127.0.0.1", done));
+  proxy.url = `http://127.0.0.1:${proxy.server.address().port}`;
+  return proxy;
+}
+
+/** Takes a shared stake through the stages that README.md lists, and keeps Sam's files at each one. */
 async function sharedStake() {
   const run = await practiceRun(join(folder, "shared"));
+  let proxy;
   try {
     const node = run.state.folder;
-    const { connection, lines, call } = await session(node);
+    const sessions = [await session(node)];
     // Repeats a call until its reply is the wanted one, and records only that attempt.
     const poll = (command, request = {}, isWanted = () => true) =>
       until(`${command} ${JSON.stringify(request)}`, async () => {
+        const { call, lines } = sessions.at(-1);
         const reply = await call(command, request);
         if (reply && isWanted(reply)) return reply;
-        lines.length -= 2;
+        throw new Error(JSON.stringify(lines.splice(-2)[1]));
       });
 
+    const [sam, second, third, , exchange] = run.state.wallets.map(({ address }) => address);
     const contributions = ["11000000000", "9000000000", "7000000000", "5000000000"];
     const members = contributions.map((part, at) => ({ wallet: run.state.wallets[at].address, part }));
     await poll("change_settings", { nickname: "Sam" });
-    await poll("plan_cluster", { name: "Family", network: "practice", operators: 4, validators: 1, shared: { members, own_wallet: run.state.wallet } });
+    await poll("plan_cluster", { name: "Family", network: "practice", operators: 4, validators: 1, shared: { members, own_wallet: sam } });
     await until("invitations", () => run.state.open_invitations > 0);
     await run.send({ kind: "invite" });
     const { forming } = await poll("forming", {}, ({ forming }) => forming.stage === "agreeing");
@@ -381,36 +405,88 @@ async function sharedStake() {
       await poll("practise_restore", backup);
       return backup.path;
     };
-    const act = async (action) => {
-      const { hash } = await poll("prepare_shared", { cluster, action });
-      const { message, transaction } = await poll("prepare_shared", { cluster, action, seen: hash });
-      if (transaction) return (await run.send({ kind: "pay", transaction })).hash;
+    const show = (isWanted) => poll("shared_stake", { cluster }, isWanted);
+    const change = (change) => poll("change_shared", { cluster, change });
+    const prepare = async (action, overrides) => {
+      const { hash, asks } = await poll("prepare_shared", { cluster, action, overrides });
+      const confirmations = asks ? { doubt: true } : undefined;
+      return poll("prepare_shared", { cluster, action, overrides, seen: hash, confirmations });
+    };
+    const act = async (action, overrides) => {
+      const { hash, message, transaction } = await prepare(action, overrides);
+      if (transaction) return run.send({ kind: "pay", transaction });
 
       const { signature } = await run.send({ kind: "sign", message });
-      await poll("change_shared", { cluster, change: { kind: "signed", hash, signature } });
+      await change({ kind: "signed", hash, signature });
       return hash;
     };
+    const stateFile = join(node, "clusters", readdirSync(join(node, "clusters"))[0], "shared-stake-state.json");
+    const finalized = (isWanted) => until("a finalized block", () => isWanted(JSON.parse(readFileSync(stateFile)).state.ledger));
+    const keepStage = (name) => keep(stateFile, `shared/stages/${name}.json`);
+    const wei = (eth) => `${BigInt(eth * 1000) * 10n ** 15n}`;
+
     await backUp("first.hearthbackup");
     await act({ kind: "trial", wallet: null });
     await act({ kind: "create", reserve: null });
-    const payment = await act({ kind: "pay" });
-    await call("change_shared", { cluster, change: { kind: "sent", result: { kind: "sent", hash: payment } } });
-    const deposit = { kind: "propose", proposal: { kind: "deposit" } };
-    await act({ kind: "execute", hash: await act(deposit) });
-    await poll("shared_stake", { cluster }, ({ proposals }) => proposals.length === 0);
-    await act(deposit);
-    await poll("shared_stake", { cluster }, ({ proposals }) => proposals[0]?.can_execute);
+    const { chain_id, safe } = await show(({ step }) => step === "pay");
+    const transfer = (from, eth) => {
+      const transaction = { title: "", chain_id, from, from_safe: false, to: safe, value_wei: wei(eth), fee_unread: false, parts: [] };
+      return run.send({ kind: "pay", transaction });
+    };
 
+    // The simulated friends pay as soon as one member has paid in full.
+    await transfer(second, 9);
+    await finalized(({ balance }) => balance === wei(21));
+    await transfer(exchange, 2);
+    await finalized(({ balance }) => balance === wei(23));
+    await change({ kind: "claim", amount_wei: wei(2) });
+    const { transaction } = await prepare({ kind: "pay" });
+    keepStage("collecting");
+
+    const payment = await run.send({ kind: "pay", transaction });
+    await change({ kind: "sent", result: { kind: "sent", hash: payment.hash } });
+    await run.send({ kind: "stop", operator: 4 });
+    const deposit = { kind: "propose", proposal: { kind: "deposit" } };
+    const firstDeposit = await act(deposit, ["checklist"]);
+    await show(({ proposals }) => proposals[0]?.can_execute);
+    keepStage("signed");
+
+    await act({ kind: "execute", hash: firstDeposit }, ["checklist"]);
+    await finalized(({ nonce }) => nonce === 1);
+    await run.send({ kind: "start", operator: 4 });
+    const secondDeposit = await act(deposit);
+    const { history } = await show(({ proposals }) => proposals[0]?.signed_by.length === 4);
     keep(await backUp("second.hearthbackup"), "shared/backup.hearthbackup");
-    const view = await call("status");
-    connection.close();
+    const view = await poll("status");
     await run.send({ kind: "stop", operator: 1 });
     await ended(node);
-    neutralizeKeyLocks(node);
     keep(node, "shared/folder", isStored);
+    neutralizeKeyLocks(join(record, "shared/folder"));
     keep(join(dirname(node), "state"), "shared/state");
-    return lines.map((line) => neutral(line, view.at_ms - Number(view.slot) * view.network.slot_ms));
+
+    const settings = readFileSync(join(node, "settings.toml"), "utf8");
+    const [, executionClient] = /execution-client = "(.*)"/.exec(settings);
+    proxy = await pruningProxy(executionClient);
+    writeFileSync(join(node, "settings.toml"), settings.replace(executionClient, proxy.url));
+    await run.send({ kind: "start", operator: 1 });
+    sessions.push(await session(node));
+    await transfer(third, 1.5);
+    await act({ kind: "execute", hash: secondDeposit });
+    // Without the friends, the validator earns nothing, so only the overpayment is left in the Safe.
+    for (const operator of [2, 3, 4]) await run.send({ kind: "stop", operator });
+    await finalized(({ nonce, phase }) => nonce === 2 && phase === "staking");
+    await show(({ step, history }) => step === "staking" && history.every(({ is_final, at_ms }) => is_final && at_ms));
+    keepStage("funded");
+
+    proxy.firstBlock = history[0].block + 1;
+    await change({ kind: "reread" });
+    keepStage("pruned");
+
+    for (const { connection } of sessions) connection.close();
+    const genesis = view.at_ms - Number(view.slot) * view.network.slot_ms;
+    return sessions.flatMap(({ lines }) => lines).map((line) => neutral(line, genesis));
   } finally {
+    proxy?.server.close();
     run.child.stdin.end();
     await once(run.child, "exit");
   }
@@ -475,7 +551,13 @@ async function clients(mock, served) {
     await call("change_clients", { order: { kind: "stop" }, confirmed: true });
     await until("stopped clients", () => shown(node).node.clients.clients.every((client) => !client.running));
     connection.close();
-    return lines.map((line) => neutral(line, view.at_ms));
+
+    // Only the CLI may call `change_config`.
+    const cli = await session(node, "cli");
+    await cli.call("config", { target: "automatic" });
+    await cli.call("change_config", { target: "node", edits: [{ key: "graffiti", value: "recorded" }], confirmed: false });
+    cli.connection.close();
+    return [...lines, ...cli.lines].map((line) => neutral(line, view.at_ms));
   } finally {
     running.kill();
     await once(running, "exit");
@@ -496,6 +578,8 @@ async function metrics() {
     demo.stdin.write("2\n");
     await seen("core_bcast_broadcast_delay_seconds_sum");
     await seen("core_tracker_success_duties_total");
+    await seen("core_consensus_decided_rounds");
+    await seen("hearth_operator_missing_signatures");
     demo.stdin.write("1\n");
     return await seen("core_tracker_failed_duties_total");
   } finally {
@@ -558,16 +642,17 @@ function held(operators, ...more) {
 }
 
 async function until(what, look) {
+  let cause;
   for (let tries = 0; tries < 600; tries += 1) {
     try {
       const found = await look();
       if (found) return found;
-    } catch {
-      // It is not there yet.
+    } catch (error) {
+      cause = error;
     }
     await pause(500);
   }
-  throw new Error(`never seen: ${what}`);
+  throw new Error(`never seen: ${what}`, { cause });
 }
 
 /** Waits for the end of a node and its signer. */
