@@ -21,11 +21,11 @@ mod stake;
 use std::fs;
 use std::path::PathBuf;
 
-use serde_json::Value;
-
 use super::{OLD_FOLDER, api_types, copy, lost};
 
 const RECORDED_AT: &str = "6d13e7186";
+/// What the member has paid through the app.
+const APP_PAYMENT: &str = "11 ETH";
 
 fn recorded(name: &str) -> PathBuf {
     super::recorded(RECORDED_AT).join(name)
@@ -33,13 +33,6 @@ fn recorded(name: &str) -> PathBuf {
 
 fn text_of(name: &str) -> String {
     fs::read_to_string(recorded(name)).unwrap()
-}
-
-/// Reply to the last recorded call that matches.
-fn last_reply(matches: impl Fn(&Value) -> bool) -> Value {
-    let lines: Vec<Value> =
-        text_of("api.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    lines.windows(2).rfind(|pair| matches(&pair[0]["call"])).unwrap()[1]["reply"]["reply"].clone()
 }
 
 #[test]

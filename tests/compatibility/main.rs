@@ -18,6 +18,7 @@ mod older_programs;
 mod refusals;
 mod sealed;
 mod third_record;
+mod version_0_2_0;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -50,7 +51,7 @@ use hearth_api::message::{ClientMessage, Role, ServerMessage};
 use hearth_api::payment::DepositVerdict;
 use hearth_api::performance::{PerformanceReply, WatchReply};
 use hearth_api::seats::SeatPlan;
-use hearth_api::settings::SettingsReply;
+use hearth_api::settings::{ChangeConfigReply, ConfigReply, SettingsReply};
 use hearth_api::setup::SetupChoiceReply;
 use hearth_api::shared_stake::{PrepareSharedReply, SharedStakeView};
 use hearth_api::slashing::{SlashingExportReply, SlashingImportReply, SlashingReply};
@@ -73,7 +74,7 @@ const OLD_FOLDER: &str = ".charon";
 /// Commit that the records are from.
 const RECORDED_AT: &str = "da9f37d";
 /// Commit of the newest record.
-const NEWEST_RECORD: &str = "6d13e7186";
+const NEWEST_RECORD: &str = "388754afb";
 
 fn recorded(name: &str) -> PathBuf {
     workspace().join("tests/recorded").join(name)
@@ -81,6 +82,13 @@ fn recorded(name: &str) -> PathBuf {
 
 fn text_of(name: &str) -> String {
     fs::read_to_string(recorded(name)).unwrap()
+}
+
+/// The reply to the last call in a record's `api.jsonl` that matches.
+fn last_reply_in(messages: &str, matches: impl Fn(&Value) -> bool) -> Value {
+    let lines: Vec<Value> =
+        messages.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    lines.windows(2).rfind(|pair| matches(&pair[0]["call"])).unwrap()[1]["reply"]["reply"].clone()
 }
 
 /// Copies a folder with its content.
@@ -338,6 +346,8 @@ fn rewritten_reply(command: &str, reply: &Value) -> Value {
         "checks" => rewritten::<ChecksReply>,
         "find_beacons" => rewritten::<FindBeaconsReply>,
         "settings" | "change_settings" => rewritten::<SettingsReply>,
+        "config" => rewritten::<ConfigReply>,
+        "change_config" => rewritten::<ChangeConfigReply>,
         "channels" | "set_channel" | "remove_channel" | "test_channel" | "set_quiet_hours"
         | "set_digest" | "set_heartbeat" | "mute_kind" => rewritten::<ChannelsReply>,
         "keys" => rewritten::<KeysReply>,
@@ -401,6 +411,7 @@ fn understands_messages(text: &str) {
     let messages: Vec<Value> =
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let mut called = BTreeMap::new();
+    let mut role = Role::Window;
     for (at, message) in messages.iter().enumerate() {
         let is_answer = ["reply", "failed", "event"].iter().any(|kind| message.get(kind).is_some());
         let from_node = is_answer || message["hello"]["role"] == "node";
@@ -410,17 +421,20 @@ fn understands_messages(text: &str) {
             rewritten::<ClientMessage>(message)
         };
         assert_eq!(lost(message, &new, ""), None, "line {}", at + 1);
+        if !from_node && let Some(hello) = message.get("hello") {
+            role = serde_json::from_value(hello["role"].clone()).unwrap();
+        }
         if let Some(call) = message.get("call") {
             let command = call["command"].as_str().unwrap();
             let request = &call["request"];
-            let read = Request::read(Role::Window, command, request.clone()).map(|_| ());
+            let read = Request::read(role, command, request.clone()).map(|_| ());
             let unknown = command == "no_such_command";
             assert_eq!(
                 read.is_err_and(|error| error.code == ErrorCode::UnknownCommand),
                 unknown,
                 "{command}"
             );
-            let read = Request::read(Role::Window, command, request.clone());
+            let read = Request::read(role, command, request.clone());
             assert!(read.is_ok() || unknown, "{command}: {read:?}");
             called.insert(call["id"].as_u64().unwrap(), command);
         }

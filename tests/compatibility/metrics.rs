@@ -114,6 +114,7 @@ fn each_recorded_metric_has_its_type_and_labels() {
         "c73fb448/metrics.txt",
         "e66b7b3d3/metrics.txt",
         "6d13e7186/metrics.txt",
+        "388754afb/metrics.txt",
     ];
     let recorded = records.map(super::text_of).concat();
     let missing = |text: &str| {

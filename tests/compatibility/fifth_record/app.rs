@@ -4,7 +4,8 @@ use hearth_api::error::UiError;
 use hearth_wallet::{Ask, PlanSource, SharedReview};
 use serde_json::{Value, json};
 
-use super::{copy, last_reply, recorded, text_of};
+use super::{APP_PAYMENT, copy, recorded, text_of};
+use crate::last_reply_in;
 
 #[cfg(target_os = "linux")]
 #[test]
@@ -37,7 +38,7 @@ async fn recorded_plan_is_still_confirmed_and_remembers_the_payment() {
     let second_payment =
         run("prepare_shared", json!({ "cluster": cluster, "action": { "kind": "pay" } })).await;
     assert!(
-        second_payment["asks"]["text"].as_str().unwrap().contains("11 ETH"),
+        second_payment["asks"]["text"].as_str().unwrap().contains(APP_PAYMENT),
         "{second_payment}"
     );
 }
@@ -46,6 +47,7 @@ struct RecordedServer;
 
 impl Ask for RecordedServer {
     async fn ask(&self, command: &str, request: Value) -> Result<Value, UiError> {
-        Ok(last_reply(|call| call["command"] == command && call["request"] == request))
+        let matches = |call: &Value| call["command"] == command && call["request"] == request;
+        Ok(last_reply_in(&text_of("api.jsonl"), matches))
     }
 }

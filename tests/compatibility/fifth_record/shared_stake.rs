@@ -25,45 +25,28 @@ use hearth_sim::http::{Server, SharedChain, now, practice};
 use hearth_stake::{StakeFolder, StakeService, read_safe};
 use hearth_testkit::chain_spec;
 use hearth_types::{
-    ContractCall, Epoch, ForkName, ForkSchedule, Network, ScheduledFork, SignatureBytes,
+    ContractCall, Epoch, ForkName, ForkSchedule, Gwei, Network, ScheduledFork, SignatureBytes,
     UnixMillis, Wei,
 };
 use serde_json::{Value, json};
 
 use super::stake::Alone;
-use super::{copy, last_reply, lost, recorded, text_of};
+use super::{copy, lost, recorded, text_of};
+use crate::last_reply_in;
 use crate::sealed::seal_for_this_computer;
 
-const STATE: &str = "shared-stake-state.json";
+pub(super) const STATE: &str = "shared-stake-state.json";
+/// Enough slots for the practice chain to finalize a block.
+const FINALITY_SLOTS: u64 = 8;
 
-#[test]
-fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
-    let work = tempfile::tempdir().unwrap();
-    copy(&cluster_folder(), work.path());
-    let cluster = SharedCluster::open(work.path(), &options()).unwrap().unwrap();
-    assert_eq!(cluster.wallet, Some(cluster.plan.members()[0].wallet));
+#[tokio::test]
+async fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
+    let stored = read_json(&cluster_folder(), STATE);
+    let (shown, written) = load_and_save(&stored).await;
 
-    let shown = tokio::runtime::Runtime::new().unwrap().block_on(async {
-        // The beacon node only names the deposit contract. Without an execution client, the Safe
-        // isn't read again.
-        let beacon = Server::start(practice_chain()).await.unwrap();
-        let urls = [beacon.url().parse().unwrap()];
-        let (nodes, _) = hearth_beacon::connect(&urls, Timeouts::default(), |_| {}).await.unwrap();
-
-        let service = StakeService::new(work.path(), Alone { beacons: Some(Arc::new(nodes)) });
-        service.add_folder(
-            cluster.id,
-            StakeFolder { path: work.path().to_owned(), options: options() },
-        );
-        json!(
-            Box::pin(service.show_shared(SharedStakeRequest { cluster: Some(cluster.id) }))
-                .await
-                .unwrap()
-        )
-    });
-
-    let old = last_reply(|call| call["command"] == "shared_stake");
-    for field in ["plan", "safe", "validator", "threshold", "step"] {
+    let old = last_reply_in(&text_of("api.jsonl"), |call| call["command"] == "shared_stake");
+    assert_eq!(shown["step"], "deposit", "{shown}");
+    for field in ["plan", "safe", "validator", "threshold"] {
         assert_eq!(shown[field], old[field], "{shown}");
     }
     for member in 0..4 {
@@ -72,20 +55,15 @@ fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
             old["members"][member]["reserve"].as_str().unwrap()
         );
     }
-    assert_eq!(
-        lost(&read_json(&cluster_folder(), STATE), &read_json(work.path(), STATE), "state"),
-        None
-    );
+    assert_eq!(lost(&stored, &written, "state"), None);
 }
 
 #[tokio::test]
-async fn recorded_ledger_migrates_and_its_signed_deposit_still_executes() {
+async fn recorded_ledger_is_continued_and_its_signed_deposit_still_executes() {
     let cluster = recorded_cluster();
     let mut state: SharedStake =
         serde_json::from_value(read_json(&cluster_folder(), STATE)["state"].take()).unwrap();
-    let chain = practice_chain();
-    replay_funding(&chain, &state, &cluster.validator);
-    finalize(&chain);
+    let chain = replay_funding(&state, &cluster.validator, Wei::from_eth(32), &[FIRST_DEPOSIT]);
     let server = Server::start(chain.clone()).await.unwrap();
 
     let missing = STAKE.saturating_sub(FIRST_DEPOSIT.get());
@@ -100,7 +78,7 @@ async fn recorded_ledger_migrates_and_its_signed_deposit_still_executes() {
     assert_eq!((execution.review.required_check, execution.review.warnings), (None, Vec::new()));
     chain.pay(&execution.call).unwrap();
     chain.fund(state.plan().safe(), Wei::ETH.get());
-    finalize(&chain);
+    advance(&chain, FINALITY_SLOTS);
 
     let reading = read_safe(&server.execution_url(), &state, Stake::Unknown).await.unwrap();
     state.observe(&cluster, &reading).unwrap();
@@ -173,6 +151,29 @@ fn recorded_key_share_of_the_member_opens() {
     check_key_files(&folder, &options(), &Installation::at(state)).unwrap();
 }
 
+/// Lets the node's service load a state file in the recorded cluster. Returns the view that it
+/// shows, and the file that it writes back.
+pub(super) async fn load_and_save(stored: &Value) -> (Value, Value) {
+    let work = tempfile::tempdir().unwrap();
+    copy(&cluster_folder(), work.path());
+    fs::write(work.path().join(STATE), stored.to_string()).unwrap();
+    let cluster = SharedCluster::open(work.path(), &options()).unwrap().unwrap();
+    assert_eq!(cluster.wallet, Some(cluster.plan.members()[0].wallet));
+
+    // The beacon node only names the deposit contract. Without an execution client, the Safe isn't
+    // read again.
+    let beacon = Server::start(practice_chain()).await.unwrap();
+    let urls = [beacon.url().parse().unwrap()];
+    let (nodes, _) = hearth_beacon::connect(&urls, Timeouts::default(), |_| {}).await.unwrap();
+
+    let service = StakeService::new(work.path(), Alone { beacons: Some(Arc::new(nodes)) });
+    service
+        .add_folder(cluster.id, StakeFolder { path: work.path().to_owned(), options: options() });
+    let request = SharedStakeRequest { cluster: Some(cluster.id) };
+    let shown = Box::pin(service.show_shared(request)).await.unwrap();
+    (json!(shown), read_json(work.path(), STATE))
+}
+
 fn practice_chain() -> SharedChain {
     let mut spec = chain_spec(ForkName::Phase0, 1);
     let genesis = ScheduledFork {
@@ -185,35 +186,43 @@ fn practice_chain() -> SharedChain {
     SharedChain::practice(spec)
 }
 
-/// Repeats the recorded payments and the first deposit on a new chain.
-fn replay_funding(chain: &SharedChain, state: &SharedStake, validator: &Validator) {
+/// Builds a chain on which the Safe has received `total` and made these deposits. It all happens in
+/// the first block, so only the recorded ledger says who has paid.
+pub(super) fn replay_funding(
+    state: &SharedStake,
+    validator: &Validator,
+    total: Wei,
+    deposits: &[Gwei],
+) -> SharedChain {
+    let chain = practice_chain();
     let plan = state.plan();
-    let to_safe = |from, value_wei, data| ContractCall { from, to: plan.safe(), value_wei, data };
+    let to_safe = |value_wei, data| ContractCall { from: None, to: plan.safe(), value_wei, data };
     chain.pay(&plan.setup().creation()).unwrap();
-    for member in plan.members() {
-        chain.pay(&to_safe(Some(member.wallet), Wei::from_gwei(member.part), Vec::new())).unwrap();
+    chain.pay(&to_safe(total, Vec::new())).unwrap();
+
+    for (nonce, &amount) in (0..).zip(deposits) {
+        let deposit = Proposal { nonce, action: Action::Deposit { amount } };
+        let deposit = deposit.transaction(state.roster().safe(), validator);
+        let signatures = plan
+            .members()
+            .iter()
+            .flat_map(|it| practice::sign(it.wallet, deposit.hash().as_bytes()).unwrap());
+        let data = deposit.execution_data(&Vec::from_iter(signatures));
+        chain.pay(&to_safe(Wei::ZERO, data)).unwrap();
     }
 
-    let first = Proposal { nonce: 0, action: Action::Deposit { amount: FIRST_DEPOSIT } };
-    let first = first.transaction(state.roster().safe(), validator);
-    let signatures = plan
-        .members()
-        .iter()
-        .flat_map(|it| practice::sign(it.wallet, first.hash().as_bytes()).unwrap());
+    advance(&chain, state.next_unread_block().unwrap() + FINALITY_SLOTS);
     chain
-        .pay(&to_safe(None, Wei::ZERO, first.execution_data(&Vec::from_iter(signatures))))
-        .unwrap();
 }
 
-/// Moves the finalized block past the recorded one.
-fn finalize(chain: &SharedChain) {
-    for _ in 0..24 {
+fn advance(chain: &SharedChain, slots: u64) {
+    for _ in 0..slots {
         let next = chain.lock().head().next();
         chain.advance_to(next);
     }
 }
 
-fn recorded_cluster() -> Cluster {
+pub(super) fn recorded_cluster() -> Cluster {
     let work = tempfile::tempdir().unwrap();
     copy(&cluster_folder(), work.path());
     let opened = SharedCluster::open(work.path(), &options()).unwrap().unwrap();
@@ -235,7 +244,7 @@ fn recorded_cluster() -> Cluster {
     }
 }
 
-fn cluster_folder() -> PathBuf {
+pub(super) fn cluster_folder() -> PathBuf {
     fs::read_dir(recorded("shared/folder/clusters")).unwrap().next().unwrap().unwrap().path()
 }
 
@@ -246,6 +255,6 @@ fn options() -> VerifyOptions {
     }
 }
 
-fn read_json(folder: &Path, name: &str) -> Value {
+pub(super) fn read_json(folder: &Path, name: &str) -> Value {
     serde_json::from_slice(&fs::read(folder.join(name)).unwrap()).unwrap()
 }
