@@ -123,10 +123,7 @@ fn words_after(line: &str, mut position: usize) -> Vec<Word<'_>> {
 
 fn word_at(line: &str, position: usize) -> Option<Word<'_>> {
     let rest = line.get(position..)?;
-    let quoted_length = match rest.chars().next()? {
-        quote @ ('"' | '\'') => rest.get(1..)?.find(quote)? + 2,
-        _ => 0,
-    };
+    let quoted_length = quoted_length(rest)?;
     let unquoted = rest.get(quoted_length..)?.split([' ', '`']).next()?;
     let whole = rest.get(..quoted_length + unquoted.len())?;
 
@@ -137,6 +134,17 @@ fn word_at(line: &str, position: usize) -> Option<Word<'_>> {
     }
     let is_last = !rest.get(text.len()..)?.starts_with(' ');
     Some(Word { text, end: position + text.len(), is_last })
+}
+
+/// The length of the quoted part that a text starts with. Returns `None` if a quote isn't closed.
+fn quoted_length(text: &str) -> Option<usize> {
+    let mut rest = text;
+    while let Some(quote @ ('"' | '\'')) = rest.chars().next() {
+        let (_, after) = rest.get(1..)?.split_once(quote)?;
+        // An escaped apostrophe closes the quotes and reopens them, as in `'it'\''s'`.
+        rest = after.strip_prefix(r"\'").unwrap_or(after);
+    }
+    Some(text.len() - rest.len())
 }
 
 fn is_flag(word: &str) -> bool {
@@ -259,6 +267,8 @@ mod tests {
             "hearth clients resync consensus@",
             "To use Geth instead: hearth clients switch geth@",
             "hearth cluster join 'hearth://join/a b'@ or ask for a link",
+            r"Run hearth backup test '$5 for Sam'\''s old disk'@ again",
+            "Run hearth backup test '$5 for Sam''s old disk'@ again",
             "hearth cluster create NAME --network hoodi --withdrawal-address 0x…@",
             "Add a member: hearth cluster create NAME@ --member",
             "Run: hearth backup create FILE@, then hearth backup test FILE@",

@@ -7,12 +7,15 @@
 mod color;
 mod wrap;
 
+use std::ffi::OsStr;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
 use clap::Command;
 pub(crate) use color::{Tone, stderr_has_color};
+use hearth_types::shell::quote;
+use hearth_types::system::System;
 
 use crate::line_queue::LineQueue;
 use crate::{hints, invocation};
@@ -153,21 +156,9 @@ pub(crate) fn plain(text: &str) -> String {
         .collect()
 }
 
-/// Formats a path as a shell argument that the user can copy, with quotes if it needs them.
-pub(crate) fn argument(path: &std::path::Path) -> String {
-    let path = plain(&path.display().to_string());
-    let is_bare = |c: char| {
-        c.is_alphanumeric() || matches!(c, '/' | '\\' | '.' | '-' | '_' | ':' | '+' | '@')
-    };
-    // A shell interprets these even inside double quotes.
-    let acts_in_quotes = ['"', '$', '`', '!'];
-    if !path.is_empty() && path.chars().all(is_bare) {
-        path
-    } else if path.contains(acts_in_quotes) {
-        format!("'{}'", path.replace('\'', "'\\''"))
-    } else {
-        format!("\"{path}\"")
-    }
+/// Formats a path or another local value as an argument of a suggested command.
+pub(crate) fn argument(value: &(impl AsRef<OsStr> + ?Sized)) -> String {
+    quote(System::THIS, &plain(&value.as_ref().to_string_lossy()))
 }
 
 /// Words in rows of six, for reading aloud.
@@ -201,22 +192,38 @@ pub(crate) fn print_json(answer: &impl serde::Serialize) {
     }
 }
 
+/// Runs a suggested command in a real shell, and returns the arguments that `hearth` would receive.
+#[cfg(all(test, unix))]
+pub(crate) fn paste_into_shell(command: &str) -> Vec<String> {
+    let script = format!("hearth() {{ printf '%s\\n' \"$@\"; }}\n{command}");
+    let shell = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+    assert!(shell.status.success(), "{command}: {shell:?}");
+    String::from_utf8(shell.stdout).unwrap().lines().map(str::to_owned).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    #[cfg(unix)]
     #[test]
-    fn path_with_blanks_stays_one_argument() {
-        for (path, shown) in [
-            ("hearth", "hearth"),
-            (r"C:\Users\Maya\hearth", r"C:\Users\Maya\hearth"),
-            ("Mein Knoten", "\"Mein Knoten\""),
-            ("it's here", "\"it's here\""),
-            ("a $HOME's", r"'a $HOME'\''s'"),
-            ("a;b", "\"a;b\""),
-        ] {
-            assert_eq!(argument(std::path::Path::new(path)), shown);
-        }
+    fn shell_receives_a_path_unchanged() {
+        let paths = [
+            "hearth",
+            "",
+            "Mein Knoten",
+            r"My\x20Disk",
+            r"two\\ and one\",
+            "it's here",
+            "a $HOME's \"b\"",
+            "`echo a` $(echo b)",
+            "a;b|c&d",
+            "~",
+            "*",
+            "#!",
+        ];
+        let command = format!("hearth {}", paths.map(argument).join(" "));
+        assert_eq!(paste_into_shell(&command), paths);
     }
 
     #[test]

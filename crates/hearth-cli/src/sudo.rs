@@ -99,7 +99,7 @@ pub(crate) fn ownership_warning(path: &Path) -> Option<String> {
         return None;
     }
 
-    let user = output::plain(&caller_who_owns(path)?.name);
+    let user = output::argument(&caller_who_owns(path)?.name);
     let path = output::argument(&absolute(path));
     Some(format!(
         "Hearth is running as root, so {user} won't be able to use what it writes to {path}. To fix that afterward, \
@@ -161,7 +161,7 @@ fn refusal(reason: &str, next_step: &str) -> anyhow::Error {
 
 /// Tells the user how to run the same command as `user`, with `directory` as its data directory.
 fn run_as(user: &Account, directory: Option<&Path>) -> String {
-    let name = output::plain(&user.name);
+    let name = output::argument(&user.name);
     let is_caller = elevated_user().as_ref() == Some(user);
     match (same_command(directory), directory) {
         (Some(command), _) if is_caller => {

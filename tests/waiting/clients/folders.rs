@@ -26,7 +26,7 @@ fn user_who_replaces_the_folder_on_an_open_disk_runs_no_program_and_opens_no_oth
 
         let folder = computer.clients(1);
         let told = computer.ask(1, "clients install --yes --anyway --folder", Some(&folder));
-        let remedy = format!("sudo chmod +t '{}'", disk.display());
+        let remedy = format!("sudo chmod +t {}", disk.display());
         assert!(told.starts_with("exit status: 0") && told.contains(&remedy), "{told}");
         assert!(alert(&mut window, "clients_exposed").await.contains(&remedy));
         assert_eq!(names_in(&folder), ["data"]);

@@ -30,6 +30,7 @@ mod non_slashable;
 mod number;
 mod reward;
 mod shape;
+pub mod shell;
 mod signing;
 mod spec;
 mod ssv_network;

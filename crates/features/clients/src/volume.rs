@@ -102,7 +102,10 @@ pub(crate) fn measure(folder: &Path) -> io::Result<Volume> {
 /// new disk, for example, belongs to root.
 #[cfg(unix)]
 fn unwritable(existing: &Path, folder: &Path) -> Option<String> {
+    use hearth_types::shell::quote;
+    use hearth_types::system::System;
     use rustix::fs::{Access, access};
+
     let error = access(existing, Access::WRITE_OK | Access::EXEC_OK).err()?;
     let path = existing.display();
     if error != rustix::io::Errno::ACCESS || !existing.is_dir() {
@@ -111,7 +114,7 @@ fn unwritable(existing: &Path, folder: &Path) -> Option<String> {
 
     // Suggest creating `folder` itself, because `existing` may be a system folder that must keep
     // its owner.
-    let quoted = quoted(folder);
+    let quoted = quote(System::THIS, &folder.to_string_lossy());
     let user = rustix::process::getuid().as_raw();
     Some(text!(
         "clients.unwritable",
@@ -144,12 +147,6 @@ pub(crate) fn runs_programs(folder: &Path) -> bool {
 #[cfg(not(target_os = "linux"))]
 pub(crate) const fn runs_programs(_: &Path) -> bool {
     true
-}
-
-/// Quotes a path for use in a shell command.
-#[cfg(unix)]
-pub(crate) fn quoted(path: &Path) -> String {
-    format!("'{}'", path.display().to_string().replace('\'', r"'\''"))
 }
 
 /// The type of a folder's file system on Linux, where `sysinfo`'s list of disks leaves out network

@@ -3,6 +3,9 @@
 
 use std::path::Path;
 
+use hearth_types::shell::quote;
+use hearth_types::system::System;
+
 use crate::manifest::{Download, Manifest};
 
 /// This file exists if Hearth was installed as a Debian package.
@@ -69,11 +72,8 @@ impl Manager {
                 let tool = if end == "deb" { "apt" } else { "dnf" };
                 Some(match package(end) {
                     Some(package) => {
-                        format!(
-                            "{} && sudo {tool} install ./{}",
-                            fetch(package, "sha256sum"),
-                            package.name
-                        )
+                        let file = quote(System::THIS, &format!("./{}", package.name));
+                        format!("{} && sudo {tool} install {file}", fetch(package, "sha256sum"))
                     }
                     None if end == "deb" => {
                         "sudo apt update && sudo apt install --only-upgrade hearth".into()
@@ -81,29 +81,26 @@ impl Manager {
                     None => "sudo dnf upgrade hearth".into(),
                 })
             }
-            Self::DiskImage => package("dmg")
-                .map(|image| format!("{} && open {}", fetch(image, "shasum -a 256"), image.name)),
+            Self::DiskImage => package("dmg").map(|image| {
+                let file = quote(System::THIS, &image.name);
+                format!("{} && open {file}", fetch(image, "shasum -a 256"))
+            }),
             Self::OtherUser if cfg!(windows) => None,
             Self::OtherUser => {
-                Some(format!("sudo {} update --data-dir {}", argument(node.0), argument(node.1)))
+                let [binary, data_dir] =
+                    [node.0, node.1].map(|path| quote(System::THIS, &path.to_string_lossy()));
+                Some(format!("sudo {binary} update --data-dir {data_dir}"))
             }
         }
     }
 }
 
-/// A shell command that downloads a package, and checks its hash with `tool`.
+/// A shell command that downloads a package, and checks its hash with `tool`. All values come from
+/// the signed manifest.
 fn fetch(Download { name, url, sha256, .. }: &Download, tool: &str) -> String {
-    format!("curl -fLo {name} '{url}' && echo '{sha256}  {name}' | {tool} -c")
-}
-
-/// Formats a path for a shell command, quoting it if necessary.
-fn argument(path: &Path) -> String {
-    let path = path.display().to_string();
-    if path.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '/' | '.' | '_' | '-')) {
-        path
-    } else {
-        format!("'{}'", path.replace('\'', "'\\''"))
-    }
+    let [name, url, checksum] =
+        [name, url, &format!("{sha256}  {name}")].map(|text| quote(System::THIS, text));
+    format!("curl -fLo {name} {url} && echo {checksum} | {tool} -c")
 }
 
 #[cfg(test)]
@@ -164,8 +161,8 @@ mod tests {
         assert_eq!(
             command(Manager::Package("deb"), "s").unwrap(),
             format!(
-                "curl -fLo hearth_0.2.0_amd64.deb 'https://example.org/hearth_0.2.0_amd64.deb' && \
-                 echo '{hash}  hearth_0.2.0_amd64.deb' | sha256sum -c && sudo apt install ./hearth_0.2.0_amd64.deb"
+                "curl -fLo hearth_0.2.0_amd64.deb https://example.org/hearth_0.2.0_amd64.deb && \
+                 echo \"{hash}  hearth_0.2.0_amd64.deb\" | sha256sum -c && sudo apt install ./hearth_0.2.0_amd64.deb"
             )
         );
         assert!(command(Manager::DiskImage, "s").unwrap().ends_with("&& open Hearth.dmg"));
@@ -179,9 +176,7 @@ mod tests {
             #[cfg(unix)]
             (
                 Manager::OtherUser,
-                Some(
-                    "sudo /usr/local/bin/hearth update --data-dir '/home/maya/my node'\\''s data'",
-                ),
+                Some("sudo /usr/local/bin/hearth update --data-dir \"/home/maya/my node's data\""),
             ),
         ] {
             assert_eq!(command(manager, "another system").as_deref(), expected, "{manager:?}");

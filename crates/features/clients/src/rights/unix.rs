@@ -5,10 +5,12 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use hearth_types::shell::quote;
+use hearth_types::system::System;
 use rustix::process::{getgid, getuid};
 
 use super::Opening;
-use crate::volume::{file_system, quoted};
+use crate::volume::file_system;
 
 const GROUP_WRITES: u32 = 0o020;
 const OTHERS_WRITE: u32 = 0o002;
@@ -80,7 +82,7 @@ fn first_opening(
         let others_write =
             mode & OTHERS_WRITE != 0 || (is_shared_group && mode & GROUP_WRITES != 0);
         let is_last = is_complete && position + 1 == way.len();
-        let path = quoted(folder);
+        let path = quote(System::THIS, &folder.to_string_lossy());
 
         let command = if is_last && (others_write || ![0, me].contains(user)) {
             format!("sudo install -d -m 700 -o {me} {path}")
@@ -109,23 +111,23 @@ mod tests {
         let own = (ME, ME, 0o700);
         for (name, disk, clients, command) in [
             ("a disk of root", (0, 0, 0o755), own, None),
-            ("a disk for all", (0, 0, 0o777), own, Some("sudo chmod +t '/disk'")),
+            ("a disk for all", (0, 0, 0o777), own, Some("sudo chmod +t /disk")),
             ("after that command", (0, 0, 0o1777), own, None),
-            ("a disk of a group", (0, 100, 0o775), own, Some("sudo chmod +t '/disk'")),
+            ("a disk of a group", (0, 100, 0o775), own, Some("sudo chmod +t /disk")),
             ("the group of this user", (ME, ME, 0o775), own, None),
-            ("a disk of another user", (1001, 1001, 0o755), own, Some("sudo chown root '/disk'")),
+            ("a disk of another user", (1001, 1001, 0o755), own, Some("sudo chown root /disk")),
             ("no other user gets in", own, (ME, ME, 0o777), None),
             (
                 "the folder is open",
                 (0, 0, 0o755),
                 (0, 0, 0o1777),
-                Some("sudo install -d -m 700 -o 1000 '/disk/c'"),
+                Some("sudo install -d -m 700 -o 1000 /disk/c"),
             ),
             (
                 "it was replaced",
                 (0, 0, 0o1777),
                 (7, 7, 0o755),
-                Some("sudo install -d -m 700 -o 1000 '/disk/c'"),
+                Some("sudo install -d -m 700 -o 1000 /disk/c"),
             ),
         ] {
             let way = [("/", (0, 0, 0o755)), ("/disk", disk), ("/disk/c", clients)].map(

@@ -6,6 +6,7 @@ use hearth_api::clients::{
     ClientLayer, ClientRelease, ClientRemedy, ClientView, ClientsOffer, ClientsStage, ClientsView,
 };
 
+use crate::output;
 use crate::words::span;
 
 pub(super) const fn layer_name(layer: ClientLayer) -> &'static str {
@@ -34,15 +35,12 @@ fn decisions(client: &ClientView) -> Vec<String> {
     let mut lines = match &client.remedy {
         None => Vec::new(),
         Some(ClientRemedy::Switch { client }) => {
-            vec![format!(
-                "To use {client} instead: hearth clients switch {}",
-                client.to_lowercase()
-            )]
+            let target = output::argument(&client.to_lowercase());
+            vec![format!("To use {client} instead: hearth clients switch {target}")]
         }
         Some(ClientRemedy::GoBack { version }) => {
-            vec![format!(
-                "To downgrade and resync: hearth clients switch {name}@{version} --resync"
-            )]
+            let target = output::argument(&format!("{name}@{version}"));
+            vec![format!("To downgrade and resync: hearth clients switch {target} --resync")]
         }
         Some(ClientRemedy::Proceed) => vec![
             format!("To start it anyway: hearth clients proceed {layer}"),

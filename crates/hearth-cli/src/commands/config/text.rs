@@ -129,10 +129,10 @@ pub(super) fn notes(config: &ConfigReply, is_stopped: bool) -> Vec<&'static str>
 pub(super) fn warn_of_problems(config: &ConfigReply) {
     for problem in &config.problems {
         let file_option = match &problem.cluster {
-            Some(directory) => format!("--cluster {}", output::argument(directory.as_ref())),
+            Some(directory) => format!("--cluster {}", output::argument(directory)),
             None => "--node-file".to_owned(),
         };
-        let key = output::argument(problem.key.as_ref());
+        let key = output::argument(&problem.key);
         let reason =
             output::plain(&format!("{key} in {} is invalid: {}", problem.file, problem.reason));
         output::stderr_line(format!(

@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 
 use hearth_model::split::{FoundHistory, KeystorePlace};
 use hearth_slashing_data::{LODESTAR_EXPORT, PRYSM_EXPORT, export_needed_for, exports_in};
+use hearth_types::shell::quote;
+use hearth_types::system::System;
 
 /// The default paths of one client or tool, for all operating systems. They're relative to the
 /// user's home directory. `{network}` stands for the network's name, and `*` is a wildcard.
@@ -120,7 +122,7 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
                 histories.iter().flat_map(|path| [folder.join(path), home.join(path)]);
             let history = history.find(|path| path.exists());
 
-            let quoted = format!("\"{}\"", folder.display());
+            let quoted = quote(System::THIS, &folder.to_string_lossy());
             let of_folder = export
                 .map(|command| command.replace("{network}", network).replace("FOLDER", &quoted));
             places.push(KeystorePlace {

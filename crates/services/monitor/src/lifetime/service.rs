@@ -5,6 +5,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use hearth_types::shell::quote;
 use hearth_types::system::System;
 
 use super::tool::{Reply, run};
@@ -43,7 +44,8 @@ impl fmt::Display for ServiceStartError {
             Self::NeedsAdministrator { unit } => write!(
                 f,
                 "only an administrator can start the service on this system. Run: \
-                 sudo systemctl start {unit}"
+                 sudo systemctl start {}",
+                quote(System::Linux, unit)
             ),
             Self::Failed(message) => f.write_str(message),
         }
@@ -93,14 +95,15 @@ impl Service {
     /// The command that shows the service's log, if it's in systemd's journal.
     pub fn journal_command(self) -> Option<String> {
         (self == Self::On && System::THIS == System::Linux)
-            .then(|| format!("sudo journalctl -e -u {}", unit_name()))
+            .then(|| format!("sudo journalctl -e -u {}", quote(System::Linux, &unit_name())))
     }
 
     /// The commands that enable the service under systemd, if it's off. The service's node then
     /// replaces the one that is running.
     pub fn enable_command(self) -> Option<String> {
         (self == Self::Off && System::THIS == System::Linux).then(|| {
-            format!("hearth prepare-service && sudo systemctl enable --now {}", unit_name())
+            let unit = quote(System::Linux, &unit_name());
+            format!("hearth prepare-service && sudo systemctl enable --now {unit}")
         })
     }
 

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::write::parent;
 use hearth_home::folder::{OPERATOR, SIGNING_HISTORY};
+use hearth_types::shell::quote;
+use hearth_types::system::System;
 
 /// Prysm's export command. `FOLDER` stands for the folder that holds the database.
 pub const PRYSM_EXPORT: &str = "validator slashing-protection-history export --datadir=FOLDER --slashing-protection-export-dir=.";
@@ -52,7 +54,7 @@ impl Closed {
         let database = if is_level_db(parent(database)) { parent(database) } else { database };
         self.export
             .replace("{network}", network)
-            .replace("FOLDER", &format!("\"{}\"", parent(database).display()))
+            .replace("FOLDER", &quote(System::THIS, &parent(database).to_string_lossy()))
     }
 }
 

@@ -1,7 +1,8 @@
 //! The shell commands that troubleshooting steps suggest, for each operating system. They never
-//! contain text from a peer, and every argument is quoted.
+//! contain text from a peer.
 
 use hearth_types::ClusterId;
+use hearth_types::shell::quote;
 use hearth_types::system::System;
 
 /// A regular expression that matches the process names of beacon nodes.
@@ -11,15 +12,6 @@ const SIGNERS: &str =
     "charon|hearth|lighthouse|validator|prysm|teku|nimbus|lodestar|vouch|web3signer";
 /// Digits of a lock hash that identify a cluster on the command line.
 const HASH_DIGITS: usize = 12;
-
-/// Quotes `text` as a single argument, for PowerShell on Windows and for a POSIX shell elsewhere.
-pub(super) fn quoted(system: System, text: &str) -> String {
-    let escaped_quote = match system {
-        System::Windows => "''",
-        System::Linux | System::MacOs => r"'\''",
-    };
-    format!("'{}'", text.replace('\'', escaped_quote))
-}
 
 /// Lists the running beacon node processes.
 pub(super) fn find_beacon_nodes(system: System) -> String {
@@ -32,7 +24,7 @@ pub(super) fn find_signers(system: System) -> String {
 }
 
 fn find_programs(system: System, names: &str) -> String {
-    let names = quoted(system, names);
+    let names = quote(system, names);
     match system {
         System::Linux => format!("pgrep -a -f {names}"),
         System::MacOs => format!("pgrep -l -f {names}"),
@@ -44,7 +36,7 @@ fn find_programs(system: System, names: &str) -> String {
 
 /// Tests a beacon node.
 pub(super) fn test_beacon_node(system: System, url: &str) -> String {
-    format!("hearth doctor beacons {}", quoted(system, url))
+    format!("hearth doctor beacons {}", quote(system, url))
 }
 
 /// Turns on the time service.
@@ -99,7 +91,7 @@ pub(super) fn resume(system: System, cluster: Option<ClusterId>) -> String {
         None => "hearth validator resume".into(),
         Some(cluster) => {
             let hash: String = cluster.to_string().chars().take(HASH_DIGITS).collect();
-            format!("hearth validator resume --cluster {}", quoted(system, &hash))
+            format!("hearth validator resume --cluster {}", quote(system, &hash))
         }
     }
 }
@@ -109,25 +101,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn argument_stays_one_argument_in_every_shell() {
-        for (text, posix, power_shell) in [
-            ("http://nas.local:5052", "'http://nas.local:5052'", "'http://nas.local:5052'"),
-            ("a'; rm -rf ~ #", r"'a'\''; rm -rf ~ #'", "'a''; rm -rf ~ #'"),
-            ("$(reboot) `x` \"y\"", "'$(reboot) `x` \"y\"'", "'$(reboot) `x` \"y\"'"),
-        ] {
-            assert_eq!(quoted(System::Linux, text), posix);
-            assert_eq!(quoted(System::MacOs, text), posix);
-            assert_eq!(quoted(System::Windows, text), power_shell);
-        }
-    }
-
-    #[test]
     fn one_of_several_clusters_is_named_by_its_hash() {
         assert_eq!(resume(System::Linux, None), "hearth validator resume");
         let cluster = ClusterId::new([0xab; 32]);
         assert_eq!(
             resume(System::Linux, Some(cluster)),
-            "hearth validator resume --cluster '0xababababab'"
+            "hearth validator resume --cluster 0xababababab"
         );
     }
 }

@@ -59,8 +59,9 @@ pub(crate) async fn mention(node: &NodeArguments, addresses: &[&str], network: O
     let _finished = timeout(SUMMARY_TIMEOUT, Box::pin(ask)).await;
 
     if shown < addresses.len() {
-        let network =
-            network.map(|name| format!(" --network {}", output::plain(name))).unwrap_or_default();
+        let network = network
+            .map(|name| format!(" --network {}", output::argument(name)))
+            .unwrap_or_default();
         let command =
             node.command(&format!("hearth validator withdrawal-address ADDRESS{network}"));
         output::stderr_line(format!("To see who controls a withdrawal address: {command}"));
