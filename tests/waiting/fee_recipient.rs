@@ -18,6 +18,8 @@ use hearth_types::{
 };
 
 const WANTED: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+/// A valid email address that would run a command if it were pasted into a shell.
+const CONTACT: &str = "a`echo${IFS}pasted`@example.org";
 /// Time between two checks of the chain.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -50,6 +52,11 @@ async fn fee_recipient_changes_once_enough_operators_agree() {
         .chain(Chain::with_all_duties)
         .start()
         .await;
+    // A contact takes a while to reach the other nodes, so this cluster is also used to test that.
+    let share = ["config", "privacy", "wake", CONTACT];
+    let is_shared = |cluster: &TestCluster| cluster.ask(2, &share).starts_with("exit status: 0");
+    cluster.until("operator 2 shares a contact", is_shared).await;
+
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
     let others = blocks_pay(&mut cluster, Slot::new(0), agreed).await;
@@ -112,6 +119,35 @@ async fn fee_recipient_changes_once_enough_operators_agree() {
     let since = cluster.head().saturating_add(2);
     let others = blocks_pay(&mut cluster, since, wanted).await;
     assert_eq!(others, BTreeSet::new(), "after a restart");
+
+    allow_contact_by_number(&mut cluster).await;
+}
+
+/// Follows the hint in operator 1's status, which is about operator 2's contact.
+async fn allow_contact_by_number(cluster: &mut TestCluster) {
+    let has_hint = |cluster: &TestCluster| {
+        cluster.ask(1, &["status"]).contains("\n    hearth alerts channels allow 2 --data-dir ")
+    };
+    cluster.until("the status suggests allowing the contact", has_hint).await;
+    let decisions = cluster.home(1).join("contacts.json");
+    let is_decided = || std::fs::read_to_string(&decisions).is_ok_and(|it| it.contains(CONTACT));
+
+    let asked = cluster.ask(1, &["alerts", "channels", "allow", "2"]);
+    assert!(asked.contains(CONTACT) && asked.contains("needs confirmation"), "{asked}");
+    assert!(!is_decided(), "the contact was allowed without confirmation");
+
+    for (arguments, decision) in [
+        (&["allow", "2", "--yes"][..], "Allowed"),
+        (&["refuse", "2"], "Refused"),
+        (&["allow", CONTACT], "Allowed"),
+    ] {
+        let output = cluster.ask(1, &[&["alerts", "channels"], arguments].concat());
+        assert!(
+            output.contains(&format!("{decision} notifications through {CONTACT}.")),
+            "{output}"
+        );
+        assert!(is_decided(), "{arguments:?}");
+    }
 }
 
 /// File with which operators of Charon change the fee recipient of all validators.

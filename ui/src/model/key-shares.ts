@@ -103,11 +103,13 @@ export function hasNewcomer(change: KeyChange): boolean {
 /** Returns the Charon command that makes the same change. `leaving` is the ENR of the operator who leaves. */
 export function charonCommand(change: KeyChange, leaving: string): string {
   const command = "charon alpha edit";
+  // The operators paste this into their shells, so only a well-formed ENR may appear in it.
+  const enr = /^enr:[\w-]+=*$/.test(leaving) ? leaving : "enr:…";
   switch (change) {
     case "replace":
-      return `${command} replace-operator --old-operator-enr=${leaving} --new-operator-enr=enr:…`;
+      return `${command} replace-operator --old-operator-enr=${enr} --new-operator-enr=enr:…`;
     case "remove":
-      return `${command} remove-operators --operator-enrs-to-remove=${leaving}`;
+      return `${command} remove-operators --operator-enrs-to-remove=${enr}`;
     case "add":
       return `${command} add-operators --new-operator-enrs=enr:…`;
     case "renew":

@@ -46,6 +46,10 @@ test("operators with Charon get the command for the same change", () => {
   expect(charonCommand("renew", "enr:-a")).toBe("charon alpha edit recreate-private-keys");
 });
 
+test.each(["enr:-a;reboot", "enr:-a\nreboot", "$(reboot)"])("%j is left out of the Charon command", (enr) => {
+  expect(charonCommand("remove", enr)).toBe("charon alpha edit remove-operators --operator-enrs-to-remove=enr:…");
+});
+
 test("new operators learn from their invitation what the others see", () => {
   const own = [{ id: "0xa" }, { id: "0xb" }];
   expect(isNewcomer({ change: null }, own)).toBe(true);

@@ -268,7 +268,7 @@ fn cluster_lines(
         cluster.health.operators.iter().map(|operators| format!("  Operators: {operators}")),
     );
     lines.extend(cluster.seats.iter().map(|seat| operator_line(seat, now_ms)));
-    lines.extend(absence_lines(cluster, now_ms));
+    lines.extend(absence_lines(view, cluster, now_ms));
     if cluster.ignores_builder_urls {
         lines.push(format!("  {}", hearth_text::text!("feature.ignoresBuilderUrls")));
     }
@@ -312,7 +312,7 @@ fn cluster_lines(
 }
 
 /// Planned downtime, live drills, and operators who ask to be notified when their node is offline.
-fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
+fn absence_lines(view: &NodeView, cluster: &ClusterView, now_ms: u64) -> Vec<String> {
     let name = |number: u8| {
         let seat = cluster.seats.iter().find(|seat| seat.number == number);
         seat.map(OperatorStatus::called_first).unwrap_or_default()
@@ -335,11 +335,18 @@ fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
 
     for contact in contacts.iter().filter(|contact| contact.allowed.is_none()) {
         let name = name(contact.operator);
-        let goes_to = &contact.goes_to;
+        let goes_to = output::plain(&contact.goes_to);
         lines.push(format!(
-            "  {name} wants to be notified through {goes_to} when their node is offline   \
-             (hearth alerts channels allow {goes_to})"
+            "  {name} wants to be notified through {goes_to} when their node is offline. \
+             To allow it:"
         ));
+
+        // The other operator wrote the name and the address, so they stay off the command's line.
+        let mut command = format!("    hearth alerts channels allow {}", contact.operator);
+        if view.clusters.len() > 1 {
+            command += &format!(" --cluster {:.10}", cluster.id.to_string());
+        }
+        lines.push(command);
     }
     lines
 }
@@ -551,6 +558,34 @@ mod tests {
         view.clusters.push(ClusterView { id: ClusterId::new([2; 32]), ..view.clusters[0].clone() });
         let page = text(&view, 5_000);
         assert!(page.contains("warning: four: Disk ("), "{page}");
+    }
+
+    // Shows: names-as-text
+    #[cfg(unix)]
+    #[test]
+    fn pasted_hint_contains_nothing_that_another_operator_wrote() {
+        let goes_to = "a`echo${IFS}pasted`@example.org";
+        let mut view = view();
+        view.clusters[0].name = "$(echo cluster)".into();
+        view.clusters[0].seats[1].nickname = Some("$(echo name)".into());
+        view.clusters[0].absences.contacts = vec![hearth_api::contact::ContactView {
+            operator: 2,
+            goes_to: goes_to.into(),
+            allowed: None,
+        }];
+        let paste_hint = |view: &NodeView| {
+            let page = text(view, 5_000);
+            assert!(page.contains(&format!("notified through {goes_to} when")), "{page}");
+            let hint = page.lines().find(|line| line.contains("channels allow")).unwrap();
+            output::paste_into_shell(hint)
+        };
+        assert_eq!(paste_hint(&view), ["alerts", "channels", "allow", "2"]);
+
+        view.clusters.push(ClusterView { id: ClusterId::new([2; 32]), ..view.clusters[0].clone() });
+        let arguments = paste_hint(&view);
+        assert_eq!(arguments, ["alerts", "channels", "allow", "2", "--cluster", "0x11111111"]);
+        let command = std::iter::once("hearth".to_owned()).chain(arguments);
+        crate::commands::tree().try_get_matches_from(command).unwrap();
     }
 
     #[test]

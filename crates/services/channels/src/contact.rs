@@ -170,6 +170,7 @@ mod tests {
             ("https://127.1/maya", None),
             ("https://2130706433/maya", None),
             ("https://0.0.0.0/maya", None),
+            ("https://2/maya", None),
             ("https://192.168.1.5/maya", None),
             ("https://[::1]/maya", None),
             ("https://[::ffff:192.168.1.5]/maya", None),

@@ -14,13 +14,16 @@ use hearth_api::channels::{
     SetDigestRequest, SetHeartbeatRequest, SetQuietHoursRequest, TestChannelRequest,
 };
 use hearth_api::client::Client;
-use hearth_api::contact::AllowContactRequest;
+use hearth_api::commands::StatusRequest;
+use hearth_api::contact::{AllowContactRequest, ContactView};
 use hearth_api::error::UiError;
 
 use crate::given::{FreeText, path};
+use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
 use crate::output::print_json;
+use crate::prompt::ask_to_confirm;
 use crate::secret::secret;
 use crate::words;
 use crate::words::{moment, now_ms};
@@ -94,19 +97,27 @@ enum Command {
     /// Let your node notify another operator when their node is offline. `hearth status` lists
     /// their requests.
     Allow {
-        /// The server or email address that the operator chose.
-        contact: String,
+        #[command(flatten)]
+        contact: ContactArguments,
+        /// Don't ask you to confirm the address that an operator's number stands for.
+        #[arg(long)]
+        yes: bool,
     },
     /// Refuse to send notifications to an operator's server or email address.
-    Refuse {
-        /// The server or email address that the operator chose.
-        contact: String,
-    },
+    Refuse(ContactArguments),
     /// Remove a channel and its secrets.
     Remove {
         /// The channel's number.
         id: u32,
     },
+}
+
+#[derive(Args)]
+struct ContactArguments {
+    /// The operator's number, or the server or email address that they chose.
+    contact: String,
+    #[command(flatten)]
+    which: ClusterArguments,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -211,6 +222,24 @@ impl Least {
     }
 }
 
+impl ContactArguments {
+    /// The operator's number, if that's what the user entered. An address can't pass for one,
+    /// because the node reads a server named `2` as the IP address 0.0.0.2, and rejects it.
+    fn operator(&self) -> Option<u8> {
+        self.contact.parse().ok()
+    }
+
+    /// The server or email address that the user means.
+    async fn address(&self, node: &mut Client) -> Result<String, UiError> {
+        let Some(operator) = self.operator() else { return Ok(self.contact.clone()) };
+
+        let cluster = self.which.resolve_cluster(node).await?;
+        let view = node.status(StatusRequest {}).await?;
+        let contacts = view.cluster(cluster)?.map(|cluster| cluster.absences.contacts.as_slice());
+        address_of(contacts.unwrap_or_default(), operator)
+    }
+}
+
 impl AddArguments {
     /// Describes the new channel for the node. Its secret comes from `--secret-file` or a prompt.
     fn target(&self) -> anyhow::Result<ChannelTarget> {
@@ -285,8 +314,20 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             Some(Command::Quiet { hours }) => {
                 node.set_quiet_hours(SetQuietHoursRequest { hours: quiet_hours(hours)? }).await?
             }
-            Some(Command::Allow { contact }) => allow(&mut node, contact, true).await?,
-            Some(Command::Refuse { contact }) => allow(&mut node, contact, false).await?,
+            Some(Command::Allow { contact, yes }) => {
+                let goes_to = contact.address(&mut node).await?;
+                if let Some(operator) = contact.operator()
+                    && !yes
+                    && !confirm_address(operator, &goes_to)
+                {
+                    anyhow::bail!("Nothing has changed.");
+                }
+                decide(&mut node, goes_to, true).await?
+            }
+            Some(Command::Refuse(contact)) => {
+                let goes_to = contact.address(&mut node).await?;
+                decide(&mut node, goes_to, false).await?
+            }
             Some(Command::Remove { id }) => {
                 node.remove_channel(RemoveChannelRequest { id: *id }).await?
             }
@@ -303,9 +344,37 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
 /// Allows or refuses notifications to another operator's server or email address, and returns the
 /// current channels.
-async fn allow(node: &mut Client, contact: &str, allowed: bool) -> Result<ChannelsReply, UiError> {
-    node.allow_contact(AllowContactRequest { goes_to: contact.to_owned(), allowed }).await?;
+async fn decide(
+    node: &mut Client,
+    goes_to: String,
+    allowed: bool,
+) -> Result<ChannelsReply, UiError> {
+    let shown = output::plain(&goes_to);
+    node.allow_contact(AllowContactRequest { goes_to, allowed }).await?;
+
+    let decision = if allowed { "Allowed" } else { "Refused" };
+    output::stderr_line(format!("{decision} notifications through {shown}."));
     node.channels(ChannelsRequest {}).await
+}
+
+/// Asks the user to confirm an operator's address, which may have changed since they saw it in
+/// `hearth status`.
+fn confirm_address(operator: u8, goes_to: &str) -> bool {
+    output::stderr_line(format!(
+        "Operator {operator} wants to be notified through {} when their node is offline.",
+        output::plain(goes_to)
+    ));
+    ask_to_confirm("Allow it? Type yes to continue:", "yes")
+}
+
+/// Finds the server or email address that an operator has shared.
+fn address_of(contacts: &[ContactView], operator: u8) -> Result<String, UiError> {
+    match contacts.iter().find(|contact| contact.operator == operator) {
+        Some(contact) => Ok(contact.goes_to.clone()),
+        None => Err(UiError::value_refused(format!(
+            "Operator {operator} hasn't asked to be notified. To see the requests: hearth status"
+        ))),
+    }
 }
 
 /// Parses a time range such as `22:00-07:00` into minutes since midnight. Returns `None` for `off`.
@@ -392,6 +461,24 @@ fn row(channel: &ChannelView, now_ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn number_selects_the_operator_whatever_the_addresses_look_like() {
+        let contacts = [(2, "3"), (3, "ntfy.example")].map(|(operator, goes_to)| ContactView {
+            operator,
+            goes_to: goes_to.into(),
+            allowed: None,
+        });
+        assert_eq!(address_of(&contacts, 3).unwrap(), "ntfy.example");
+        assert!(address_of(&contacts, 4).is_err());
+
+        for (typed, operator) in
+            [("3", Some(3)), ("3@example.org", None), ("3.example", None), ("3.3.3.3", None)]
+        {
+            let which = ClusterArguments { cluster: None };
+            assert_eq!(ContactArguments { contact: typed.into(), which }.operator(), operator);
+        }
+    }
 
     #[test]
     fn default_encryption_follows_the_port_and_is_never_none() {

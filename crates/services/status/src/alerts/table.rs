@@ -443,7 +443,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
                 fee_recipient,
                 needed
             ),
-            action: Some(text!("alert.feeRecipientProposed.action", fee_recipient)),
+            action: Some(text!("alert.feeRecipientProposed.action")),
             rule: Rule::when(text!("condition.feeRecipientProposed")),
             steps: Steps::Action,
             waiting: CostOfWaiting::Nothing,
