@@ -159,12 +159,19 @@ function toCsv(lines: readonly (readonly Field[])[]): string {
   return lines.map((line) => line.map(escapeField).join(",")).join("\r\n");
 }
 
-/** Escapes one field. Text that a spreadsheet would run as a formula is prefixed with an apostrophe. */
+/**
+ * The text in front of a formula. Depending on its settings, a spreadsheet starts a new cell at a comma, a semicolon, a
+ * tab or a line break, even inside our quotes. It may then skip spaces, quotes and invisible characters.
+ */
+const BEFORE_FORMULA = /(?:^|[,;\p{Cc}\p{Zl}\p{Zp}])[\s\p{C}"]*(?=[=+\-@＝＋－＠])/gu;
+const NEGATIVE_NUMBER = /^-\d+(\.\d+)?$/;
+
+/** Escapes one field. Any part that a spreadsheet could run as a formula is prefixed with an apostrophe. */
 function escapeField(value: Field): string {
   if (value === null || value === undefined) return "";
   const text = String(value);
-  const looksLikeFormula = /^[=+\-@\t\r]/.test(text);
-  const isNegativeNumber = /^-\d+(\.\d+)?$/.test(text);
-  const harmless = looksLikeFormula && !isNegativeNumber ? `'${text}` : text;
-  return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
+  if (NEGATIVE_NUMBER.test(text)) return text;
+
+  const harmless = text.replaceAll(BEFORE_FORMULA, "$&'");
+  return /[",;\t\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
 }

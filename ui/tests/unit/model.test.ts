@@ -201,6 +201,23 @@ test("an operator's name is no formula in a spreadsheet", () => {
   expect(dutiesCsv([{ ...missed, outcome }])).toContain(`"'=HYPERLINK(""x""), and more"`);
 });
 
+test.each([
+  ["Sam;=1+1", `"Sam;'=1+1"`],
+  ["Sam\t+1", `"Sam\t'+1"`],
+  ["Sam,@SUM(1)", `"Sam,'@SUM(1)"`],
+  ["Sam\r\n-1+1", `"Sam\r\n'-1+1"`],
+  ['Sam; "=1";=2', `"Sam; ""'=1"";'=2"`],
+  ["Sam;\0＝1", `"Sam;\0'＝1"`],
+  ["  =1", "  '=1"],
+  ["-1;-1+1", `"'-1;'-1+1"`],
+  ["Sam; Mary-Ann", `"Sam; Mary-Ann"`],
+  ["-12", "-12"],
+  ["-0.0023", "-0.0023"],
+])("%j is exported as %j, so that no separator leads to a formula", (sentence, field) => {
+  const outcome = { ...missed.outcome, sentence } as DutyRecord["outcome"];
+  expect(dutiesCsv([{ ...missed, outcome }])).toContain(`,${field},`);
+});
+
 test("a signing history is summarized in one line", () => {
   const [nothing, some] = [
     { source: null, target: null, block: null },
