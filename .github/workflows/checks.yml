@@ -50,7 +50,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [windows-latest, macos-latest]
+        system: [windows-2025, macos-26]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 120
     env:
@@ -79,7 +79,7 @@ jobs:
         shell: bash
   # The part `lints` covers neither the benchmarks nor the links of the documentation.
   documentation:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     container: rust:1.95.0-bookworm
     steps:
@@ -96,7 +96,7 @@ jobs:
       # With --examples, so that the libraries have the features of all programs.
       - run: RUSTDOCFLAGS="--deny warnings" cargo doc --locked --workspace --no-deps --lib --bins --examples
   dependencies:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

@@ -30,7 +30,7 @@ jobs:
           - { tests: -p hearth-ssv-duties --test ssv_duties preferences, seeds: 200 }
           - { tests: -p hearth-shared-stake --test it search, seeds: 10000 }
           - { tests: -p hearth-beacon --test it log_scanner, seeds: 10000 }
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     container: rust:1.95.0-bookworm
     env:
       FIRST_SEED: ${{ github.run_number }}00000
@@ -59,7 +59,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [ubuntu-latest, ubuntu-24.04-arm, windows-latest, macos-latest]
+        system: [ubuntu-24.04, ubuntu-24.04-arm, windows-2025, macos-26]
     runs-on: ${{ matrix.system }}
     # It may wait an hour for GitHub's rate limit.
     timeout-minutes: 180
@@ -74,7 +74,7 @@ jobs:
       - run: cargo xtask catalogue --only-this-system --out target/newest-clients
   # `cargo install --git`, from the checkout's own URL, which also works in a private repository.
   install:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -87,7 +87,7 @@ jobs:
           cargo install --locked --git "file://$GITHUB_WORKSPACE" --root installed hearth-cli
           installed/bin/hearth demo --slots 8 --json
   advisories:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

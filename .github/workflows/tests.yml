@@ -18,7 +18,7 @@ on:
       runner:
         description: Kind of machine.
         type: string
-        default: ubuntu-latest
+        default: ubuntu-24.04
       demo:
         description: Whether the demo runs after the tests.
         type: boolean

@@ -72,6 +72,15 @@ fn actions_are_pinned_by_commit() {
 }
 
 #[test]
+fn runners_are_pinned_by_version() {
+    let moving_label = Regex::new(r"\b(ubuntu|windows|macos)-latest\b").unwrap();
+    for (name, text) in workflows() {
+        let label = moving_label.find(&text).map(|label| label.as_str());
+        assert_eq!(label, None, "{name}: GitHub moves this label to newer systems");
+    }
+}
+
+#[test]
 fn release_restores_no_cache() {
     let release = workflow("release.yml");
     for action in
