@@ -1,6 +1,8 @@
 //! Controls whether the app starts when the user signs in.
 
-use auto_launch::{AutoLaunch, AutoLaunchBuilder};
+use std::path::Path;
+
+use auto_launch::{AutoLaunchBuilder, WindowsEnableMode};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_types::system::System;
 
@@ -8,9 +10,13 @@ use hearth_types::system::System;
 pub(crate) const HIDDEN_FLAG: &str = "--hidden";
 
 /// Changes the setting if `wanted` is given. Returns the current setting.
-pub(crate) fn starts_at_login(wanted: Option<bool>) -> Result<bool, UiError> {
+///
+/// On Windows, an earlier version may have written an entry for all users. That entry still counts
+/// as enabled, and disabling removes it too if the app has administrator rights.
+pub(crate) fn starts_at_login(app_id: &str, wanted: Option<bool>) -> Result<bool, UiError> {
     let failed = |error: &dyn std::fmt::Display| UiError::because(ErrorCode::Unwritable, error);
-    let entry = autostart_entry().map_err(|error| failed(&error))?;
+    let program = std::env::current_exe().map_err(|error| failed(&error))?;
+    let entry = autostart_entry(app_id, &program).build().map_err(|error| failed(&error))?;
 
     let changed = match wanted {
         Some(true) => entry.enable(),
@@ -23,14 +29,17 @@ pub(crate) fn starts_at_login(wanted: Option<bool>) -> Result<bool, UiError> {
 }
 
 /// Describes the app's autostart entry, without installing it.
-fn autostart_entry() -> Result<AutoLaunch, Box<dyn std::error::Error>> {
-    let program = std::env::current_exe()?;
+fn autostart_entry(app_id: &str, program: &Path) -> AutoLaunchBuilder {
     let mut entry = AutoLaunchBuilder::new();
     let path = path_in_entry(System::THIS, &program.to_string_lossy());
     entry.set_app_name("Hearth").set_app_path(&path).set_args(&[HIDDEN_FLAG]);
     // Otherwise launchd throttles the app, and the node and the clients that it starts.
     entry.set_agent_extra_config("<key>ProcessType</key><string>Interactive</string>");
-    Ok(entry.build()?)
+    // Tells macOS that the app's Local Network permission applies. Source: Apple, TN3179.
+    entry.set_bundle_identifiers(&[app_id]);
+    // By default, an app with administrator rights would start for every user of the computer.
+    entry.set_windows_enable_mode(WindowsEnableMode::CurrentUser);
+    entry
 }
 
 /// Quotes the app's path for the autostart entry. On macOS the entry is a list of arguments, which
@@ -62,6 +71,13 @@ fn path_in_entry(system: System, path: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn entry_belongs_to_this_user_and_this_app() {
+        let entry = autostart_entry("org.hearth.app", Path::new("hearth-app"));
+        assert_eq!(entry.windows_enable_mode, WindowsEnableMode::CurrentUser);
+        assert_eq!(entry.bundle_identifiers.unwrap(), ["org.hearth.app"]);
+    }
 
     #[test]
     fn app_starts_at_login_from_a_path_with_blanks() {

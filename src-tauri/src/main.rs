@@ -19,6 +19,7 @@
 //! window, closing          the window, and quitting on a desktop that has no tray
 //! tray, notify             the tray icon and desktop notifications
 //! instance, deep_link      one app per user, and `hearth://` links
+//! local_network            the Local Network permission on macOS
 //! wallet                   handing reviewed transactions to the owner's wallet
 //! opener, web_page         opening files, system settings and web pages
 //! named_files              the files that the page may show in the file manager
@@ -36,6 +37,7 @@ mod file_dialog;
 mod graphics;
 mod instance;
 mod launch;
+mod local_network;
 mod login;
 mod named_files;
 mod node_connection;
@@ -129,6 +131,7 @@ fn main() -> ExitCode {
                 report_no_window(&format_args!("{error:#}"));
                 std::process::exit(1);
             }
+            tauri::async_runtime::spawn(window::serve_requests(app.handle().clone()));
             Ok(())
         })
         .build(tauri::generate_context!());
@@ -175,8 +178,9 @@ fn start(app: &mut App) -> anyhow::Result<()> {
         }
     }
 
-    // Windows can be opened from here on. A link may already be waiting for one.
-    let has_link = app.state::<PendingNavigation>().mark_ready();
+    // This has to come before `ssh` and the node, which both use the local network.
+    local_network::request_access();
+
     tray::show(app.handle());
     let arguments: Vec<String> = std::env::args().collect();
     let only_demo = has_flag(&arguments, DEMO_FLAG);
@@ -197,11 +201,11 @@ fn start(app: &mut App) -> anyhow::Result<()> {
         return Ok(());
     }
     if server.is_some() {
-        return open_first_window(app, &arguments, has_link);
+        return open_first_window(app, &arguments);
     }
 
     let node_start = tauri::async_runtime::spawn(start_node(app.handle().clone()));
-    open_first_window(app, &arguments, has_link).inspect_err(|_| {
+    open_first_window(app, &arguments).inspect_err(|_| {
         // The app is about to exit, so wait for the node's launch to finish. On Windows, a process
         // that is still being created would stay suspended.
         let _failed = tauri::async_runtime::block_on(node_start);
@@ -212,18 +216,15 @@ fn has_flag(arguments: &[String], flag: &str) -> bool {
     arguments.iter().any(|argument| argument == flag)
 }
 
-/// Opens the window at startup, unless the app was started hidden and has a tray icon. `has_link`
-/// says that a link has already set the route to show.
-fn open_first_window(app: &App, arguments: &[String], has_link: bool) -> anyhow::Result<()> {
+/// Opens the window at startup, unless the app was started hidden and has a tray icon.
+fn open_first_window(app: &App, arguments: &[String]) -> anyhow::Result<()> {
     let hidden = has_flag(arguments, login::HIDDEN_FLAG);
     match deep_link::first_route(arguments.iter().map(String::as_str)) {
         Some(route) => window::navigate(app.handle(), &route),
-        // An empty route leaves the link's route in place.
-        None if has_link => window::navigate(app.handle(), ""),
         None if hidden && app.state::<TrayState>().has_tray() => {}
         // Without a tray, the owner could not reach a hidden window.
-        None if hidden => window::open(app.handle(), Placement::Minimized)?,
-        None => window::open(app.handle(), Placement::InFront)?,
+        None if hidden => window::open_at_startup(app, Placement::Minimized)?,
+        None => window::open_at_startup(app, Placement::InFront)?,
     }
     Ok(())
 }
@@ -254,8 +255,7 @@ async fn start_with_demo(app: AppHandle) {
     if let Err(error) = shown_node::start_practice(&app, PracticeKind::Demo).await {
         tracing::error!(details = error.details, "cannot start the demo");
     }
-    let handle = app.clone();
-    let _ending = app.run_on_main_thread(move || window::navigate(&handle, "/"));
+    window::navigate(&app, "/");
 }
 
 /// Handles the arguments of another launch of the app, while this one is running.

@@ -23,7 +23,7 @@ use crate::report::{CollectedReport, read_stopped_node_log};
 use crate::shown_node::{ShownNode, leave_practice, real_node_id, start_practice};
 use crate::wallet::{WalletHandle, parse, save_text};
 use crate::web_page::open_page;
-use crate::{server, window};
+use crate::{local_network, server, window};
 
 /// The only Tauri command that the page can call. `node` is the ID of the node that the page
 /// belongs to, which it gets from `app_info`.
@@ -99,6 +99,8 @@ async fn handle_for_real_node(
     command: &str,
     request: Value,
 ) -> Result<Value, UiError> {
+    local_network::request_access_for(command);
+
     let server = server::in_use(app);
     // While a server is shown, a saved file needs permission to appear in the file manager.
     let allow_showing = |saved: &Value| {
@@ -112,7 +114,8 @@ async fn handle_for_real_node(
     match command {
         "app_server" => server::handle_request(app, request).await.map(|()| Value::Null),
         "app_starts_at_login" => {
-            starts_at_login(request.get("wanted").and_then(Value::as_bool)).map(Value::Bool)
+            let wanted = request.get("wanted").and_then(Value::as_bool);
+            starts_at_login(&app.config().identifier, wanted).map(Value::Bool)
         }
         "app_sign_in_browser" => app
             .state::<WalletHandle>()

@@ -2,6 +2,12 @@
 //!
 //! A route can arrive before the page is ready, such as from a link that launches the app. It then
 //! waits in [`PendingNavigation`] until the page is listening.
+//!
+//! On Windows, building a window inside an event handler, such as the tray's or the one for a
+//! second launch, can deadlock the app. So [`navigate`] only leaves a request, which
+//! [`serve_requests`] carries out on another thread.
+//!
+//! Source: Tauri, `WebviewWindowBuilder::new`, "Known issues".
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,8 +16,9 @@ use std::time::Duration;
 use hearth_text::text;
 use tauri::webview::PageLoadEvent;
 use tauri::{
-    AppHandle, Emitter, Manager, WebviewUrl, WebviewWindow, WebviewWindowBuilder, WindowEvent,
+    App, AppHandle, Emitter, Manager, WebviewUrl, WebviewWindow, WebviewWindowBuilder, WindowEvent,
 };
+use tokio::sync::Notify;
 
 const WINDOW_LABEL: &str = "main";
 /// A new window is shown after this long even if its page hasn't loaded, so that the user can close
@@ -32,8 +39,8 @@ pub(crate) struct PendingNavigation {
     pending_route: Mutex<Option<String>>,
     /// Whether the current page is listening for routes.
     page_listens: AtomicBool,
-    /// Whether the app's setup has got far enough to open a window.
-    can_open_window: AtomicBool,
+    /// Holds a request to show the window until it's served. Requests that pile up count as one.
+    show_requested: Notify,
     /// Whether the window shows a practice run, which changes its title.
     shows_practice: AtomicBool,
     /// Where a new window will appear. It's only set while that window is still hidden, waiting for
@@ -46,25 +53,56 @@ impl PendingNavigation {
         self.placement.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Stores a route for the page, unless it's empty. Returns whether the app can open a window
-    /// yet.
-    fn queue_route(&self, to: &str) -> bool {
+    /// Stores a route for the page, unless it's empty.
+    fn queue_route(&self, to: &str) {
         if !to.is_empty() {
             *self.pending_route.lock().unwrap_or_else(PoisonError::into_inner) =
                 Some(to.to_owned());
         }
-        self.can_open_window.load(Ordering::Relaxed)
     }
 
-    /// Records that the app can now open a window. Returns whether a route is already waiting.
-    pub(crate) fn mark_ready(&self) -> bool {
-        self.can_open_window.store(true, Ordering::Relaxed);
-        self.pending_route.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+    fn take_route(&self) -> Option<String> {
+        self.pending_route.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
+    fn request_window(&self, to: &str) {
+        self.queue_route(to);
+        self.show_requested.notify_one();
+    }
+
+    /// Calls `show` on a blocking thread after each request. The calls never overlap, because Tauri
+    /// only lists a window once it's built, and a second call would build another one.
+    async fn serve(&self, show: impl FnOnce() + Clone + Send + 'static) {
+        loop {
+            self.show_requested.notified().await;
+            if let Err(error) = tokio::task::spawn_blocking(show.clone()).await {
+                crate::report_no_window(&error);
+            }
+        }
     }
 }
 
-/// Opens the window. It shows only the page that is built into the app.
-pub(crate) fn open(app: &AppHandle, placement: Placement) -> tauri::Result<()> {
+/// Opens the window during the app's setup, where it's safe to build one directly. Only the setup
+/// has an [`App`].
+pub(crate) fn open_at_startup(app: &App, placement: Placement) -> tauri::Result<()> {
+    build_window(app.handle(), placement)
+}
+
+/// Carries out the requests of [`navigate`], including any that arrived before the setup. Start
+/// this after [`open_at_startup`] has returned, or both could build a window.
+pub(crate) async fn serve_requests(app: AppHandle) {
+    let handle = app.clone();
+    let show = move || {
+        bring_to_front(&handle);
+        if handle.state::<PendingNavigation>().page_listens.load(Ordering::Relaxed) {
+            send_pending_route(&handle);
+        }
+    };
+    app.state::<PendingNavigation>().serve(show).await;
+}
+
+/// Builds the window. It shows only the page that is built into the app.
+fn build_window(app: &AppHandle, placement: Placement) -> tauri::Result<()> {
     *app.state::<PendingNavigation>().placement() = Some(placement);
 
     // A development build loads the page from Vite's server (see the `screens-within` feature).
@@ -141,16 +179,10 @@ pub(crate) fn load_new_page(app: &AppHandle, shows_practice: bool, to: &str) {
 
 /// Shows the window at `to`: a route of the page, or `stop` or `leave` for a dialog. An empty `to`
 /// keeps the current route.
+///
+/// This returns before the window appears, so it's safe to call from an event handler.
 pub(crate) fn navigate(app: &AppHandle, to: &str) {
-    let pending = app.state::<PendingNavigation>();
-    let can_open_window = pending.queue_route(to);
-    if !can_open_window {
-        return;
-    }
-    bring_to_front(app);
-    if pending.page_listens.load(Ordering::Relaxed) {
-        send_pending_route(app);
-    }
+    app.state::<PendingNavigation>().request_window(to);
 }
 
 /// Records that the page is now listening, and sends it the pending route.
@@ -160,13 +192,7 @@ pub(crate) fn on_page_listening(app: &AppHandle) {
 }
 
 fn send_pending_route(app: &AppHandle) {
-    let to = app
-        .state::<PendingNavigation>()
-        .pending_route
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .take();
-    if let Some(to) = to {
+    if let Some(to) = app.state::<PendingNavigation>().take_route() {
         // The page may have just closed. The owner can open it again.
         let _unheard = app.emit_to(WINDOW_LABEL, "go", to);
     }
@@ -183,7 +209,7 @@ fn bring_to_front(app: &AppHandle) {
             }
             window.unminimize().and_then(|()| window.show()).and_then(|()| window.set_focus())
         }
-        None => open(app, Placement::InFront),
+        None => build_window(app, Placement::InFront),
     };
     if let Err(error) = shown {
         tracing::warn!(%error, "cannot bring the window to the front");
@@ -202,6 +228,10 @@ fn is_app_url(scheme: &str, host: Option<&str>) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::{Arc, mpsc};
+
+    use tokio::sync::mpsc::unbounded_channel;
+
     use super::*;
 
     #[test]
@@ -220,8 +250,8 @@ mod tests {
         }
     }
 
-    #[test]
-    fn link_that_starts_the_app_waits_for_its_window() {
+    #[tokio::test]
+    async fn link_that_starts_the_app_waits_for_its_window() {
         // macOS passes it before the setup. Without this state, the app would panic.
         let main = include_str!("main.rs");
         let state = main.find(".manage(PendingNavigation::default())");
@@ -229,10 +259,71 @@ mod tests {
         assert!(state.is_some() && state < setup);
 
         let pending = PendingNavigation::default();
-        assert!(!pending.queue_route("/join/1/aB"), "there can be no window yet");
-        assert!(pending.mark_ready(), "the setup opens one for the link");
-        assert!(pending.queue_route("/alerts"));
-        assert!(!PendingNavigation::default().mark_ready(), "the app was started without a link");
+        pending.request_window("/join/1/aB");
+
+        let (shown, mut calls) = unbounded_channel();
+        tokio::select! {
+            () = pending.serve(move || shown.send(()).unwrap()) => panic!("it stopped serving"),
+            _ = calls.recv() => assert_eq!(pending.take_route().as_deref(), Some("/join/1/aB")),
+        }
+    }
+
+    #[tokio::test]
+    async fn requests_during_a_build_wait_for_it_and_keep_their_link() {
+        let pending = PendingNavigation::default();
+        let (started, mut calls) = unbounded_channel();
+        // Each call blocks until the test lets it finish, like a window that is being built.
+        let (finish, may_finish) = mpsc::channel();
+        let may_finish = Arc::new(Mutex::new(may_finish));
+        let show = move || {
+            started.send(std::thread::current().id()).unwrap();
+            let _test_has_ended = may_finish.lock().unwrap().recv();
+        };
+
+        let requests = async {
+            pending.request_window("");
+            assert_ne!(calls.recv().await.unwrap(), std::thread::current().id());
+
+            pending.request_window("/join/1/aB");
+            tokio::task::yield_now().await;
+            let is_still_waiting = tokio::select! {
+                biased;
+                () = pending.show_requested.notified() => true,
+                () = std::future::ready(()) => false,
+            };
+            assert!(is_still_waiting, "the request was served while a window was being built");
+
+            pending.request_window("");
+            finish.send(()).unwrap();
+            calls.recv().await.unwrap();
+        };
+        tokio::select! {
+            biased;
+            () = pending.serve(show) => panic!("it stopped serving"),
+            () = requests => {}
+        }
+        assert_eq!(pending.take_route().as_deref(), Some("/join/1/aB"));
+    }
+
+    /// The deadlock only happens on Windows, so this checks the source code instead.
+    #[test]
+    fn no_event_handler_can_build_a_window() {
+        let (code, _tests) = include_str!("window.rs").split_once("#[cfg(test)]").unwrap();
+        let callers = |call: &str| {
+            let mut function = "";
+            let mut found = Vec::new();
+            for line in code.lines().filter(|line| !line.trim_start().starts_with("//")) {
+                if let Some((_, signature)) = line.split_once("fn ") {
+                    function = signature.split('(').next().unwrap();
+                } else if line.contains(call) {
+                    found.push(function);
+                }
+            }
+            found
+        };
+        assert_eq!(callers("WebviewWindowBuilder::"), ["build_window"]);
+        assert_eq!(callers("build_window("), ["open_at_startup", "bring_to_front"]);
+        assert_eq!(callers("bring_to_front("), ["serve_requests"]);
     }
 
     // Shows: window-content
