@@ -23,4 +23,5 @@ if [ -z "${APPLE_SIGNING_IDENTITY:-}${APPLE_CERTIFICATE:-}" ]; then
   # A signature without an identity. Macs with an Apple processor open no downloaded app without any.
   export APPLE_SIGNING_IDENTITY=-
 fi
-npx --yes @tauri-apps/cli@2.13.1 bundle --bundles dmg --config ../installers/bundle.json
+# The bundler runs hdiutil but hides its errors, so this retries after any failure.
+../installers/macos/retry.sh npx --yes @tauri-apps/cli@2.13.1 bundle --bundles dmg --config ../installers/bundle.json

@@ -2,9 +2,10 @@
 # Installs the app from a disk image, opens it with an invitation, and checks the app and its node. For the release workflow, on a new system.
 set -eu
 image=$1
-hdiutil attach -nobrowse -mountpoint /Volumes/Hearth "$image"
+retry="$(dirname "$0")/retry.sh"
+"$retry" hdiutil attach -nobrowse -mountpoint /Volumes/Hearth "$image"
 cp -R /Volumes/Hearth/Hearth.app /Applications/
-hdiutil detach /Volumes/Hearth
+"$retry" hdiutil detach /Volumes/Hearth
 services=/System/Library/Frameworks/CoreServices.framework/Frameworks/LaunchServices.framework/Support/lsregister
 "$services" -f /Applications/Hearth.app
 

@@ -28,6 +28,7 @@ SetDateSave off
 !define UNINSTALL_KEY "Software\Microsoft\Windows\CurrentVersion\Uninstall\Hearth"
 !define WEBVIEW_KEY "Microsoft\EdgeUpdate\Clients\{F3017226-FE2A-4295-8BDF-00C3A9A7E4C5}"
 !define NO_CRASH_REPORTS "Software\Microsoft\Windows\Windows Error Reporting\ExcludedApplications"
+!define RUN_KEY "Software\Microsoft\Windows\CurrentVersion\Run"
 !define DATA_FOLDER "$LOCALAPPDATA\hearth-node"
 !define CLIENTS "${DATA_FOLDER}\clients.json"
 
@@ -202,7 +203,13 @@ Section "Uninstall"
   Delete "$SMPROGRAMS\Hearth.lnk"
   DeleteRegKey HKCU "Software\Classes\hearth"
   DeleteRegKey HKCU "Software\Classes\AppUserModelId\${APP_ID}"
-  DeleteRegValue HKCU "Software\Microsoft\Windows\CurrentVersion\Run" "Hearth"
+  DeleteRegValue HKCU "${RUN_KEY}" "Hearth"
   DeleteRegValue HKCU "${NO_CRASH_REPORTS}" "hearth.exe"
   DeleteRegKey HKCU "${UNINSTALL_KEY}"
+  ; An earlier version that ran as administrator wrote its startup entry for all users. Only an administrator can delete it.
+  SetRegView 64
+  ReadRegStr $0 HKLM "${RUN_KEY}" "Hearth"
+  ${If} $0 == '"$INSTDIR\hearth-app.exe" --hidden'
+    DeleteRegValue HKLM "${RUN_KEY}" "Hearth"
+  ${EndIf}
 SectionEnd

@@ -125,6 +125,32 @@ fn removal_on_windows_stops_the_clients_and_deletes_their_data_only_after_a_yes(
     assert!(places.is_sorted() && removal.matches("StrCpy $2").count() == 2, "{removal}");
 }
 
+#[test]
+fn removal_on_windows_deletes_the_startup_entry_of_this_installation_only() {
+    let script = text("windows/hearth.nsi");
+    assert!(script.contains(r#"RUN_KEY "Software\Microsoft\Windows\CurrentVersion\Run""#));
+    let removal = script.split("Section \"Uninstall\"").nth(1).unwrap();
+    let steps = [
+        r#"DeleteRegValue HKCU "${RUN_KEY}" "Hearth""#,
+        // A 32-bit installer would otherwise see different keys than the app.
+        "SetRegView 64",
+        r#"ReadRegStr $0 HKLM "${RUN_KEY}" "Hearth""#,
+        r#"${If} $0 == '"$INSTDIR\hearth-app.exe" --hidden'"#,
+        r#"DeleteRegValue HKLM "${RUN_KEY}" "Hearth""#,
+    ];
+    let places = steps.map(|step| removal.find(step).unwrap_or_else(|| panic!("missing: {step}")));
+    assert!(places.is_sorted(), "{removal}");
+}
+
+#[test]
+fn windows_trial_closes_the_window_and_waits_for_a_new_one() {
+    let script = text("windows/try-out.ps1");
+    let (_, reopening) = script.split_once("\nClose-Window ").expect("it closes the window");
+    let commands: Vec<&str> =
+        reopening.lines().skip(1).take(4).filter_map(|line| line.split(' ').next()).collect();
+    assert_eq!(commands, ["Start-Process", "Close-Window", "Start-Process", "Close-Window"]);
+}
+
 /// Folder with replacements for programs of the system. Each call is logged.
 #[cfg(unix)]
 struct Tools(tempfile::TempDir);
@@ -481,21 +507,61 @@ mod macos {
         assert!(!status.success(), "launchd would not start the script again");
     }
 
-    #[test]
-    fn disk_image_is_built_without_certificates_and_the_missing_ones_are_named() {
+    /// Creates a repository that has the release scripts, and mock programs in `tools`.
+    fn mock_repository(tools: &[(&str, &str)]) -> tempfile::TempDir {
         let place = tempfile::tempdir().unwrap();
         for folder in ["installers/macos", "src-tauri", "target/release", "tools"] {
             fs::create_dir_all(place.path().join(folder)).unwrap();
         }
         fs::write(place.path().join("target/release/hearth"), "").unwrap();
-        let script = place.path().join("installers/macos/bundle.sh");
-        fs::write(&script, text("macos/bundle.sh")).unwrap();
-        for (name, command) in
-            [("rustc", "echo 'host: a-mac'"), ("npx", "ls programs; env | grep ^APPLE_")]
+        for name in ["installers/macos/bundle.sh", "installers/macos/retry.sh"] {
+            symlink(workspace().join(name), place.path().join(name)).unwrap();
+        }
+
+        for (name, command) in [("rustc", "echo 'host: a-mac'"), ("sleep", "")].iter().chain(tools)
         {
             let path = place.path().join("tools").join(name);
             hearth_testkit::write_program(&path, &format!("#!/bin/sh\n{command}\n"));
         }
+        place
+    }
+
+    #[test]
+    fn busy_hdiutil_gets_five_attempts() {
+        // Each subcommand fails the first $FAILURES times that it's called.
+        let hdiutil = r#"echo "$1" >>"$CALLS"; [ "$(grep -c "$1" "$CALLS")" -gt "$FAILURES" ]"#;
+        let place = mock_repository(&[("hdiutil", hdiutil), ("npx", "hdiutil create"), ("cp", "")]);
+        let scripts = place.path().join("installers/macos");
+        // The rest of the trial needs a Mac.
+        let trial = text("macos/try-out.sh");
+        fs::write(scripts.join("try-out.sh"), trial.split_once("\nservices=").unwrap().0).unwrap();
+
+        let log = place.path().join("calls");
+        for (script, failures, calls, succeeds) in [
+            ("bundle.sh", 0, "create\n".to_owned(), true),
+            ("bundle.sh", 4, "create\n".repeat(5), true),
+            ("bundle.sh", 5, "create\n".repeat(5), false),
+            ("try-out.sh", 1, "attach\nattach\ndetach\ndetach\n".to_owned(), true),
+            ("try-out.sh", 5, "attach\n".repeat(5), false),
+        ] {
+            fs::write(&log, "").unwrap();
+            let output = Command::new("sh")
+                .arg(scripts.join(script))
+                .arg("Hearth.dmg")
+                .env("CALLS", &log)
+                .env("FAILURES", failures.to_string())
+                .env("PATH", format!("{}:/usr/bin:/bin", place.path().join("tools").display()))
+                .output()
+                .unwrap();
+            assert_eq!(fs::read_to_string(&log).unwrap(), calls, "{script}: {output:?}");
+            assert_eq!(output.status.success(), succeeds, "{script}: {output:?}");
+        }
+    }
+
+    #[test]
+    fn disk_image_is_built_without_certificates_and_the_missing_ones_are_named() {
+        let place = mock_repository(&[("npx", "ls programs; env | grep ^APPLE_")]);
+        let script = place.path().join("installers/macos/bundle.sh");
         let names = [
             "CERTIFICATE",
             "CERTIFICATE_PASSWORD",
