@@ -2,12 +2,13 @@
 
 #![cfg(target_os = "linux")]
 
+use std::io::ErrorKind;
 use std::process::Command;
 
 use hearth_api::client::Client;
 use hearth_api::commands::AlertsRequest;
 use hearth_api::message::Role;
-use hearth_testkit::LATE;
+use hearth_testkit::{LATE, missing};
 use hearth_tests::TestCluster;
 
 use crate::closed_network::{Place, enter};
@@ -19,8 +20,13 @@ const FILES: &str = "--nofile=300:300";
 /// Code of the alert about them.
 const FLOOD: &str = "connection_flood";
 
-fn open_files(cluster: &TestCluster) -> usize {
-    std::fs::read_dir(format!("/proc/{}/fd", cluster.process(1))).expect("it runs").count()
+/// Counts the open files of operator 1. `None` without root, because a node doesn't let other
+/// processes of its user inspect it.
+fn open_files(cluster: &TestCluster) -> Option<usize> {
+    match std::fs::read_dir(format!("/proc/{}/fd", cluster.process(1))) {
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => None,
+        files => Some(files.expect("it runs").count()),
+    }
 }
 
 /// Kinds of the alerts of operator 1 that began after a time, and all alerts about unknown peers.
@@ -64,6 +70,9 @@ async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
     cluster.stop(&[4]);
     cluster.epochs_pass(1).await;
     let files = open_files(&cluster);
+    if files.is_none() {
+        missing("counting a node's open files needs root");
+    }
     let unknown = UnknownPeers::connect(&cluster, &ports, router);
     let before = cluster.head();
     cluster.restart(&[2]);

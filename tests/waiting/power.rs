@@ -131,8 +131,13 @@ fn node_with_damaged_key_files_reports_how_to_restore_them() {
         ("validator_keys/keystore-insecure-0.json", "hearth backup restore"),
     ] {
         let whole = fs::read(home.join(file)).expect("it was created");
+        // Key files are read-only, so only root could overwrite them.
+        let replace = |content: &[u8]| {
+            fs::remove_file(home.join(file)).expect("the folder is ours");
+            fs::write(home.join(file), content).expect("the folder is ours");
+        };
         for (name, damage) in DAMAGES {
-            fs::write(home.join(file), damage(&whole)).expect("the folder is ours");
+            replace(&damage(&whole));
             let data_dir = home.display().to_string();
             let arguments = [
                 "run",
@@ -155,6 +160,6 @@ fn node_with_damaged_key_files_reports_how_to_restore_them() {
                 "{file} was changed"
             );
         }
-        fs::write(home.join(file), whole).expect("the folder is ours");
+        replace(&whole);
     }
 }
