@@ -146,7 +146,7 @@ pub(crate) fn button(name: &str) -> String {
 }
 
 /// Text of the first match of a path. It takes one request, while WebDriver's own search takes two.
-async fn text_at(client: &Client, path: &str) -> Option<String> {
+pub(crate) async fn text_at(client: &Client, path: &str) -> Option<String> {
     let script = "return document.evaluate(arguments[0], document).iterateNext()?.textContent";
     serde_json::from_value(client.execute(script, vec![json!(path)]).await.ok()?).ok()
 }

@@ -4,11 +4,11 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use fantoccini::Locator;
+use fantoccini::{Client, Locator};
 use hearth_tests::{hearth, output_text, run};
 use serde_json::{Value, json};
 
-use crate::app::{Group, NO_APP, Setup, button, is_at, shows};
+use crate::app::{Group, NO_APP, Setup, button, is_at, shows, text_at};
 use crate::session::eventually;
 
 /// Starts a demo. The app shows one of its nodes.
@@ -24,6 +24,23 @@ async fn with_demo(app: PathBuf) -> (Setup, Group) {
     })
     .await;
     (setup, demo)
+}
+
+/// Reads the yearly rate in percent from the home screen, once its earnings chart has loaded.
+async fn yearly_rate(client: &Client) -> f64 {
+    let with_chart = "//main[.//*[@aria-label='Earnings over time']]";
+    let text = eventually("the earnings chart", async || text_at(client, with_chart).await).await;
+
+    let rate = text.split_once("% APR").and_then(|(before, _)| before.rsplit(' ').next());
+    rate.and_then(|rate| rate.parse().ok()).unwrap_or_else(|| panic!("no yearly rate in: {text}"))
+}
+
+/// Opens the Earnings page, and reads what the validator has earned since the demo started.
+async fn live_earnings(client: &Client) -> String {
+    client.execute("location.hash = '#/earnings'", Vec::new()).await.expect("the page is open");
+
+    let fact = "//div[contains(dt, 'Actually earned')]/dd";
+    eventually("live earnings", async || text_at(client, fact).await).await.trim().to_owned()
 }
 
 impl Setup {
@@ -195,10 +212,21 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
     };
     press("See a running cluster").await;
     shows(&client, "4 of 4 operators online").await;
+
+    let percent = yearly_rate(&client).await;
+    setup.save_picture(&client, "demo").await;
+    assert!((1.0..=10.0).contains(&percent), "the demo earns {percent}% a year");
+
     press("Stop Maya").await;
     shows(&client, "3 of 4 operators online, none to spare").await;
     press("Start Maya").await;
     shows(&client, "4 of 4 operators online").await;
+
+    // At mainnet's rate, it takes about an hour to earn 0.0001 ETH.
+    let earned = live_earnings(&client).await;
+    setup.save_picture(&client, "demo-earnings").await;
+    let tiny_amounts = ["+0 ETH", "under 0.0001 ETH", "−0.0000"];
+    assert!(tiny_amounts.iter().any(|tiny| earned.starts_with(tiny)), "{earned}");
 
     // A page of the real node is dropped if the person stays.
     setup.desktop().choose("Settings").await;

@@ -10,7 +10,6 @@
 //! operator    one operator's process and its events
 //! plan        when operators are stopped and restarted
 //! junk        an attacker who has an operator's key
-//! past        a made-up month of history
 //! process     memory and CPU time of the processes
 //! view        the current state, for display
 //! excuse      the slots in which no duty is expected
@@ -23,7 +22,6 @@ mod excuse;
 mod junk;
 mod operator;
 mod origin;
-mod past;
 mod plan;
 pub mod process;
 pub mod rehearsal;
@@ -229,17 +227,6 @@ impl Demo {
         };
 
         progress("Starting the operators and the chain");
-        let spec = |genesis| {
-            chain_spec(
-                options.fork,
-                FORK_VERSION,
-                genesis,
-                options.slot_ms,
-                options.slots_per_epoch,
-            )
-        };
-        past::write(&options, &spec(now())?)
-            .map_err(system_error("writing the made-up history"))?;
         let clients = assign_clients(&options)?;
         let mut beacon_ports = open_beacon_ports(options.operators).await?;
         let ports = free_ports(usize::from(options.operators))
@@ -254,7 +241,14 @@ impl Demo {
         let startup_ms = launch(&options, &mut operators, &mut beacon_ports).await?;
 
         let genesis = choose_genesis(now(), startup_ms);
-        let mut chain = Chain::new(spec(genesis)?, group_keys);
+        let spec = chain_spec(
+            options.fork,
+            FORK_VERSION,
+            genesis,
+            options.slot_ms,
+            options.slots_per_epoch,
+        )?;
+        let mut chain = Chain::new(spec, group_keys);
         chain.logs = logs;
         let chain = SharedChain::new(configure_chain(chain, &options));
         let servers = beacon_ports

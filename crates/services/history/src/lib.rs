@@ -19,5 +19,5 @@ mod history;
 
 pub use history::{
     AbsenceHour, BalanceUpdate, Balances, CheckedEpochs, ClusterReplacement, DutyHistory,
-    DutyOwner, ExampleCluster, HourCounts, Milestones, Nicknames,
+    DutyOwner, HourCounts, Milestones, Nicknames,
 };
