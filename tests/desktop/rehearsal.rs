@@ -1,6 +1,8 @@
 //! One person gets from the first start of the app to an attestation, in a window of the default
 //! size.
 
+mod shared_stake;
+
 use std::path::Path;
 
 use crate::app::{NO_APP, Setup, button, is_at, shows};

@@ -140,6 +140,7 @@ pub(super) fn all(finder: &Finder, links: &Path) -> Vec<Part> {
     );
     parts.push(debian.only_if(&root).only_if(&has_tools(Need::APP)));
 
+    parts.push(shared_stake_in_the_app());
     parts.extend(cross_checks(finder));
     parts.extend(in_wine(finder));
     parts.push(
@@ -201,6 +202,12 @@ fn external(finder: &Finder) -> Vec<Part> {
         Part::external(name, &format!("interop::{tests}")).needs_in(variable, finder, program)
     }));
     parts
+}
+
+fn shared_stake_in_the_app() -> Part {
+    let part = Part::new("window-shared-stake", "check desktop rehearsal::shared_stake::");
+    let part = part.variable("HEARTH_WINDOW_SHARED_STAKE", "1").only_if(&has_tools(Need::ALL));
+    Part { evidence: Evidence::Tests, ..part }
 }
 
 fn cross_checks(finder: &Finder) -> Vec<Part> {
