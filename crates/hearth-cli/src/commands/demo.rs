@@ -208,8 +208,6 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         other_programs: arguments.program.into_iter().collect(),
         folder,
         is_temporary: temporary.is_some(),
-        // Start the first operator with a made-up month of history.
-        has_past: held,
         operators: arguments.operators,
         clients: arguments.clients,
         validators: arguments.validators,

@@ -79,8 +79,6 @@ pub struct Options {
     /// Whether the folder is deleted when the demo ends. If so, the operators run as practice
     /// nodes, which are isolated from the user's real node.
     pub is_temporary: bool,
-    /// Whether the first operator begins with a made-up month of history.
-    pub has_past: bool,
     /// Number of operators, 3 to 16.
     pub operators: u8,
     /// The client names that each operator's beacon node reports, in operator order. The list
