@@ -133,6 +133,7 @@ struct Node {
 
 impl Node {
     async fn start(folder: &Path, committee: Committee) -> Self {
+        hearth_sim::test_faults::report_panics();
         let beacon = Server::start(SharedChain::new(Chain::new(new_chain(12_000, 32), Vec::new())));
         let beacon = beacon.await.expect("a port is free");
         let metrics = free_ports(1)[0];

@@ -17,9 +17,7 @@ use hearth_api::forming::{Forming, FormingStage, LeaveFormingRequest, PlanChange
 use hearth_api::keys::{DestroyOldSharesRequest, KeysReply, KeysRequest, OldKeyShare};
 use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
-use hearth_tests::{
-    BURN_ADDRESS, SlashingWatch, TIMEOUT, free_ports, growing_pause, wait_for_view,
-};
+use hearth_tests::{BURN_ADDRESS, TIMEOUT, free_ports, growing_pause, wait_for_view};
 use hearth_types::{LockHash, Slot, ValidatorIndex};
 
 use crate::forming::{Lobby, Owner, new_node, serve};
@@ -28,7 +26,6 @@ use crate::forming::{Lobby, Owner, new_node, serve};
 struct RunningCluster {
     lobby: Lobby,
     chain: SharedChain,
-    _watch: SlashingWatch,
     beacon: Server,
     /// Lock of the latest cluster.
     cluster: LockHash,
@@ -180,7 +177,6 @@ async fn start() -> RunningCluster {
     // The operators agree on the epoch of the switch. If a busy machine is late, they agree on
     // another one.
     let (chain, beacon) = serve(&formed, 2).await;
-    let watch = SlashingWatch::new(&chain);
     lobby.follow(&beacon).await;
     let mut files = Vec::new();
     for owner in &mut lobby.all {
@@ -205,7 +201,7 @@ async fn start() -> RunningCluster {
             owner.window.leave_forming(LeaveFormingRequest::default()).await.expect("it is over");
         assert_eq!(left.forming, None);
     }
-    RunningCluster { lobby, chain, _watch: watch, beacon, cluster: formed.cluster }
+    RunningCluster { lobby, chain, beacon, cluster: formed.cluster }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -498,9 +498,9 @@ impl User {
             command.args(["--time-servers", "off", "--no-updates"]);
         }
 
-        command
-            .env_clear()
-            .envs(std::env::vars_os().filter(|(name, _)| name == "PATH" || name == "TMPDIR"));
+        let kept = ["PATH", "TMPDIR", hearth_testkit::TEST_FAULTS];
+        command.env_clear();
+        command.envs(kept.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
         command.env("HOME", self.home()).current_dir(self.work());
         // Without this variable, the program would look for the keychain of the user who runs the
         // tests.

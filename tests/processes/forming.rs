@@ -25,9 +25,9 @@ use hearth_crypto::bls::{PublicKey, SecretKey};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, STATE_POLL_INTERVAL, SlashingWatch, TIMEOUT,
-    free_ports, hearth, new_chain, open_window, output_text, run, wait_for_view, workspace,
-    write_keystores, write_teku_history,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, STATE_POLL_INTERVAL, TIMEOUT, free_ports, hearth,
+    new_chain, open_window, output_text, run, wait_for_view, workspace, write_keystores,
+    write_teku_history,
 };
 use hearth_types::ValidatorPubkey;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -422,7 +422,6 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         new_chain(1_000, 1),
         vec![keys[0].public_key(), lower.public_key()],
     ));
-    let _watch = SlashingWatch::new(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let (proxy, is_stalled) = finality_proxy(&beacon).await;
     lobby.all[0].follow_url(proxy).await;
@@ -592,7 +591,6 @@ async fn cluster_forms_through_the_relay_of_the_organizer() {
     lobby.start_ceremony().await;
     let formed = lobby.formed().await;
     let (chain, beacon) = serve(&formed, 1).await;
-    let _watch = SlashingWatch::new(&chain);
     lobby.follow(&beacon).await;
     // Through the relay, nodes exchange their addresses. On one machine they then also connect
     // directly.

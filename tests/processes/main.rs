@@ -5,6 +5,8 @@ mod ceremony;
 mod changes;
 mod commands;
 mod end_to_end;
+#[cfg(unix)]
+mod faults;
 #[cfg(target_os = "linux")]
 mod first_commands;
 #[cfg(unix)]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use hearth_remote::Login;
-use hearth_testkit::write_program;
+use hearth_testkit::{TEST_FAULTS, write_program};
 use hearth_tests::{Running, hearth, output_text};
 use tempfile::TempDir;
 
@@ -27,7 +27,7 @@ PermitRootLogin yes
 KbdInteractiveAuthentication no
 Banner TOP/banner
 LogLevel VERBOSE
-SetEnv PATH=bin
+SetEnv PATH=bin HEARTH_TEST_FAULTS=FAULTS_FILE
 ";
 
 /// It allows all that the app must override.
@@ -127,7 +127,7 @@ impl Sshd {
         }
         write("passwd", &(accounts + "sshd:x:100:65534::/run/sshd:/bin/false\n"));
         write("shadow", &USERS.map(|user| format!("{user}:{PASSWORD_HASH}:::::::\n")).concat());
-        write("server", SERVER);
+        write("server", &SERVER.replace("FAULTS_FILE", &std::env::var(TEST_FAULTS).unwrap()));
         write("client", CLIENT);
         let prepared = Command::new("sh")
             .args(["-ec", PREPARE, "sh", PASSWORD])

@@ -17,7 +17,7 @@ use hearth_types::{Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::{Running, SlashingWatch, copy, node_command, open_window, output_text, run};
+use crate::{Running, copy, node_command, open_window, output_text, run};
 pub use plan::ClusterPlan;
 
 /// Time between two checks. Many start a command, which would keep a slow processor from the nodes.
@@ -35,7 +35,6 @@ pub struct TestCluster {
     pub timeout: Duration,
     beacon_port: u16,
     beacon_node: Option<Server>,
-    _watch: SlashingWatch,
     /// Port of each operator for its peers.
     ports: Vec<u16>,
     nodes: BTreeMap<u8, Node>,

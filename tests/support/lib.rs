@@ -15,7 +15,6 @@ pub mod publisher;
 pub mod ratio;
 pub mod recording;
 pub mod signing_client;
-mod slashing_watch;
 mod webhook;
 
 use std::collections::BTreeSet;
@@ -37,7 +36,6 @@ use hearth_types::{
 };
 
 pub use cluster::{ClusterPlan, TestCluster, events};
-pub use slashing_watch::SlashingWatch;
 pub use webhook::webhook;
 
 #[cfg(test)]

@@ -67,6 +67,7 @@ hearth_testkit::temporary_home!();
 
 fn main() -> ExitCode {
     hearth_text::embed!("../../../ui/messages");
+    hearth_sim::test_faults::report_panics();
 
     // The app has `ssh` start this binary to ask for a password. That isn't a normal command line.
     if let Some(folder) = std::env::var_os(hearth_remote::askpass::FOLDER_VARIABLE) {

@@ -66,6 +66,14 @@ impl Operator {
         self.start.folder.join("hearth.log")
     }
 
+    /// The first line of each panic in the log, including those that the node survived.
+    pub(crate) fn logged_panics(&self) -> Result<Vec<String>> {
+        let log = std::fs::read(self.log())?;
+        let log = String::from_utf8_lossy(&log);
+        let panics = log.lines().filter(|line| line.contains(" panicked at "));
+        Ok(panics.map(|line| format!("operator {}: {line}", self.number)).collect())
+    }
+
     /// Process id, while the node can run.
     pub(crate) fn awake(&self) -> Option<u32> {
         if self.asleep || self.frozen {

@@ -165,6 +165,10 @@ impl Soak {
         if self.outcome.duties.done == 0 {
             self.outcome.faults.push(Fault { at_ms: end, text: "no duty was done".into() });
         }
+        for operator in &self.world.operators {
+            let panics = operator.logged_panics()?.into_iter();
+            self.outcome.faults.extend(panics.map(|text| Fault { at_ms: end, text }));
+        }
         self.outcome.slashable = self.world.chain.lock().slashable_pairs().len();
         self.outcome.counts = std::mem::take(&mut self.alerts.counts);
         Ok(self.outcome)

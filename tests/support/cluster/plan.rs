@@ -10,9 +10,7 @@ use hearth_types::{ForkName, ValidatorPubkey};
 use tempfile::TempDir;
 
 use super::TestCluster;
-use crate::{
-    GENESIS_FORK_VERSION, SlashingWatch, TIMEOUT, create_cluster, free_ports, new_chain_on, pubkeys,
-};
+use crate::{GENESIS_FORK_VERSION, TIMEOUT, create_cluster, free_ports, new_chain_on, pubkeys};
 
 /// Cluster that does not exist yet. [`TestCluster::with_operators`] has the defaults.
 #[must_use]
@@ -137,7 +135,6 @@ impl ClusterPlan {
         let mut ports = free_ports(self.operators + 1);
         let beacon_port = ports.remove(0);
         TestCluster {
-            _watch: SlashingWatch::new(&chain),
             chain,
             validators,
             url: format!("http://127.0.0.1:{beacon_port}"),

@@ -6,12 +6,19 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
+use crate::faults::{TEST_FAULTS, create_checked_file};
 use crate::home_variables::{TEST_HOME, environment_changes};
 
 static CREATED_HOME: OnceLock<PathBuf> = OnceLock::new();
 
+#[allow(unsafe_code, reason = "the standard library has no exit handlers")]
+unsafe extern "C" {
+    pub(crate) safe fn atexit(callback: extern "C" fn()) -> c_int;
+}
+
 /// Gives this test binary, and every process that it starts, an empty home folder and no keychain.
-/// Call it once, in the binary's root module.
+/// It also makes the binary fail if a node panics or signs a slashable pair. Call it once, in the
+/// binary's root module.
 ///
 /// Rust's test harness has no setup hook, and changing the environment is only sound before it
 /// starts its threads. So this registers a constructor, which runs before `main`.
@@ -41,8 +48,11 @@ macro_rules! temporary_home {
 #[doc(hidden)]
 #[allow(unsafe_code, reason = "it changes the environment")]
 pub unsafe extern "C" fn enter_temporary_home() {
-    unsafe extern "C" {
-        safe fn atexit(callback: extern "C" fn()) -> c_int;
+    // If another test started this process, that test checks for faults. Exit handlers run in
+    // reverse order, so this one runs after the home folder has been deleted.
+    if std::env::var_os(TEST_FAULTS).is_none() {
+        // SAFETY: no other thread exists that could read the environment.
+        unsafe { std::env::set_var(TEST_FAULTS, create_checked_file()) };
     }
 
     // `xtask` or another test started this process, and chose its environment.
@@ -63,13 +73,16 @@ pub unsafe extern "C" fn enter_temporary_home() {
     }
 }
 
-/// Avoids `tempfile`, which calls `thread::current`. The standard library doesn't support that
-/// before `main`.
-fn create_home() -> PathBuf {
+/// A new path in the temporary folder. This avoids `tempfile`, which calls `thread::current`. The
+/// standard library doesn't support that before `main`.
+pub(crate) fn random_path(prefix: &str) -> PathBuf {
     // Short, because the path of a socket has to fit.
     let random = RandomState::new().hash_one(std::process::id()) >> 32;
-    let home = std::env::temp_dir().join(format!("home{random:x}"));
+    std::env::temp_dir().join(format!("{prefix}{random:x}"))
+}
 
+fn create_home() -> PathBuf {
+    let home = random_path("home");
     let builder = &mut DirBuilder::new();
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(builder, 0o700);

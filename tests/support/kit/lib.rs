@@ -13,6 +13,7 @@
 //! `cluster_view` in `src/view.rs`.
 
 mod disk;
+mod faults;
 mod home;
 mod home_variables;
 mod marks;
@@ -40,6 +41,7 @@ use hearth_types::{
 use serde_json::Value;
 
 pub use disk::AMPLE_DISK;
+pub use faults::TEST_FAULTS;
 pub use home::enter_temporary_home;
 pub use marks::{LATE, NEVER_REPEAT};
 pub use seeds::seeds;

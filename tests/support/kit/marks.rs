@@ -8,6 +8,6 @@
 /// have it.
 pub const LATE: &str = "[late]";
 
-/// Reports a slashable pair or a leaked secret in a test that has failed for another reason. The
-/// test is not repeated, even if that reason is [`LATE`].
+/// Reports a node's panic, a slashable pair or a leaked secret. The test isn't retried, even if its
+/// own failure is [`LATE`].
 pub const NEVER_REPEAT: &str = "[never repeat]";

@@ -17,8 +17,8 @@ use crate::{DemoError, Options};
 
 /// How long a node may take to open its keys. The largest demos need minutes on a slow computer.
 const START_TIMEOUT: Duration = Duration::from_secs(600);
-/// What a node logs when its duties crash but its process carries on, as an SSV operator's does.
-const RUNNER_CRASH: &str = "runner failed, restarting it alone";
+/// What a node logs when its duties or one of its tasks crash but its process carries on.
+const CRASH_MARKS: [&str; 2] = ["runner failed, restarting it alone", " panicked at "];
 
 /// Event that an operator printed on its standard output.
 #[derive(Clone, Debug)]
@@ -180,7 +180,9 @@ impl Operator {
     pub(crate) fn logged_crash(&self) -> Option<String> {
         let log = std::fs::read(&self.log).ok()?;
         let log = String::from_utf8_lossy(&log);
-        log.lines().find(|line| line.contains(RUNNER_CRASH)).map(str::to_owned)
+        log.lines()
+            .find(|line| CRASH_MARKS.iter().any(|mark| line.contains(mark)))
+            .map(str::to_owned)
     }
 
     /// Waits until the process asks `beacon_node` about the chain. By then, it has opened its keys.

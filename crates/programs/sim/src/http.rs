@@ -27,8 +27,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, Json, Path, Query, State};
+use axum::extract::{DefaultBodyLimit, Json, Path, Query, Request, State};
 use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::Next;
 use axum::response::sse::{Event, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
@@ -43,6 +44,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::chain::{BeaconNodeId, Chain, Rejection, bytes_of};
 use crate::requests::Validator;
+use crate::test_faults;
 use balances::Balances;
 use behavior::ActiveBehaviors;
 pub use behavior::Behavior;
@@ -308,9 +310,24 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .fallback(|| async {
             refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such route")
         })
+        .layer(axum::middleware::from_fn_with_state(chain.clone(), report_slashable_pairs))
         .layer(axum::middleware::from_fn_with_state(chain.clone(), behavior::apply))
         .layer(DefaultBodyLimit::max(LARGEST_BODY))
         .with_state(chain)
+}
+
+/// Tells a running test about the slashable pairs that the chain finds during a request.
+async fn report_slashable_pairs(
+    State(chain): State<SharedChain>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let known = chain.lock().slashable_pairs().len();
+    let response = next.run(request).await;
+    for pair in chain.lock().slashable_pairs().iter().skip(known) {
+        test_faults::report(format_args!("slashable pair: {pair:?}"));
+    }
+    response
 }
 
 /// Sends an event for each new head. It comes a sixth of the way into the slot, because real blocks

@@ -6,7 +6,9 @@
 //! - [`http`] serves the chain through the beacon API on loopback, so that real nodes can use it.
 //! - [`requests`] processes the execution layer requests that withdrawal addresses send.
 //! - [`http::practice`] adds the wallets and the Safe that a practice run needs.
+//! - [`test_faults`] tells a test about panics and slashable pairs in any of its processes.
 
 pub mod chain;
 pub mod http;
 pub mod requests;
+pub mod test_faults;
