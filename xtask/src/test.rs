@@ -1,4 +1,5 @@
-//! `cargo xtask test`: the everyday tests, and with `--long` all other tests and checks.
+//! `cargo xtask test`: the everyday tests. `--long` runs all other tests and checks, and `--all`
+//! runs both in one queue.
 //!
 //! ```text
 //! parts       the part of each test, and its load on the machine
@@ -7,10 +8,12 @@
 //! searches    divides slow tests between the everyday and the long tests
 //! schedule    runs jobs next to each other, while later ones are still built; progress: says how far they are
 //! job         one process; home: its own user folders; speed: how many fit
+//! times       what each job took before, which sets its weight; cpu_time: measures it
 //! report      reads its output; excerpt: quotes its failures; summary: adds up all of them
 //! ```
 
 pub(crate) mod build;
+mod cpu_time;
 #[path = "../../tests/support/kit/disk.rs"]
 #[allow(unreachable_pub, reason = "the crate of this file exports it")]
 mod disk;
@@ -31,6 +34,7 @@ mod searches;
 mod seed_split;
 mod speed;
 mod summary;
+mod times;
 pub(crate) mod workspace;
 
 use anyhow::Result;
@@ -53,27 +57,37 @@ pub(crate) struct Arguments {
     /// need root.
     #[arg(long, num_args = 0.., value_delimiter = ',', value_name = "PART")]
     long: Option<Vec<Part>>,
+    /// Run the everyday and the long tests together, as CI does.
+    #[arg(long, conflicts_with = "long")]
+    all: bool,
     /// Skip the part lodestar.
     #[arg(long)]
     no_devnet: bool,
 }
 
-pub(crate) fn run(Arguments { long, no_devnet }: &Arguments) -> Result<()> {
-    let Some(named) = long else {
-        run_parts(&[Part::Everyday])?;
-        print_line("The everyday tests passed. For the rest: cargo xtask test --long");
-        return Ok(());
-    };
-    let is_wanted = |part: &Part| {
-        let is_named = named.contains(part) || (named.is_empty() && *part != Part::Everyday);
-        is_named && !(*no_devnet && *part == Part::Lodestar)
-    };
-    let parts: Vec<Part> = Part::value_variants().iter().copied().filter(is_wanted).collect();
+impl Arguments {
+    /// The parts to run, in the order in which they're built.
+    fn parts(&self) -> Vec<Part> {
+        let is_wanted = |part: &Part| match &self.long {
+            _ if self.no_devnet && *part == Part::Lodestar => false,
+            None => self.all || *part == Part::Everyday,
+            Some(named) if named.is_empty() => *part != Part::Everyday,
+            Some(named) => named.contains(part),
+        };
+        Part::value_variants().iter().copied().filter(is_wanted).collect()
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    let parts = arguments.parts();
     run_parts(&parts)?;
-    print_line(&format!(
-        "Passed: {}.",
-        Vec::from_iter(parts.iter().map(|part| part.name())).join(", ")
-    ));
+
+    if parts == [Part::Everyday] {
+        print_line("The everyday tests passed. For the rest: cargo xtask test --long");
+    } else {
+        let names = Vec::from_iter(parts.iter().map(|part| part.name()));
+        print_line(&format!("Passed: {}.", names.join(", ")));
+    }
     Ok(())
 }
 
@@ -152,5 +166,22 @@ fn checks_of_screens() -> Vec<Job> {
     browser.envs(prepare::chromium().map(|path| ("CHROMIUM", path)));
     let browser =
         Job::new("the screens in a browser", browser).repeated_by("cargo xtask test --long window");
-    vec![Job { load: Load::BROWSERS, seconds: 600, ..browser }, quick_checks_of_screens()]
+    vec![Job { load: Load::PATIENT, ..browser }, quick_checks_of_screens()]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_has_the_everyday_and_the_long_parts_once() {
+        let parts = |long, all| Arguments { long, all, no_devnet: false }.parts();
+        let everyday = parts(None, false);
+        assert_eq!(everyday, [Part::Everyday]);
+
+        let mut long = parts(None, true);
+        assert_eq!(long, Part::value_variants());
+        long.retain(|part| !everyday.contains(part));
+        assert_eq!(parts(Some(Vec::new()), false), long);
+    }
 }

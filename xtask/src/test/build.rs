@@ -229,7 +229,7 @@ pub(crate) fn list(path: &Path) -> Result<Vec<String>> {
 
 /// Job that runs one test of a program, or all of them.
 fn job(program: &Program, path: &Path, test: Option<&str>) -> Job {
-    let place @ Place { load, seconds, .. } = parts::place(program, test.unwrap_or_default());
+    let place @ Place { load, .. } = parts::place(program, test.unwrap_or_default());
     let mut command = Command::new(path);
     command.current_dir(&program.folder).env("CARGO_MANIFEST_DIR", &program.folder);
     if parts::runs_if_ignored(place, test.unwrap_or_default()) {
@@ -250,7 +250,6 @@ fn job(program: &Program, path: &Path, test: Option<&str>) -> Job {
         name: with_test(program.name()),
         command,
         load,
-        seconds,
         repetition: with_test(format!("cargo xtask check {checked}")),
     }
 }

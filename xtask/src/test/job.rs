@@ -8,9 +8,11 @@ use std::time::{Duration, Instant};
 
 use xtask::steps::{print_line, shown, sibling, with_arguments, with_niceness};
 
+use super::cpu_time::CpuMeter;
 use super::excerpt::{excerpt, without_colors};
 use super::home;
 use super::report::{Counts, explanation, failed_test_in};
+use super::times::Times;
 
 /// Time after which a program hangs. On two slow cores, all of them together take less.
 const JOB_TIMEOUT: Duration = Duration::from_secs(40 * 60);
@@ -29,30 +31,22 @@ pub(crate) enum Lane {
     Busy,
 }
 
-/// Demand of a job on the machine.
+/// The kind of a job's demand on the machine. Its size comes from the job's measured [`Times`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Load {
     pub(crate) lane: Lane,
-    /// Its part of the lane's capacity.
-    pub(crate) weight: usize,
     pub(crate) niceness: u8,
 }
 
 impl Load {
     /// It gets the time that nodes leave.
-    pub(crate) const COMPUTING: Self = Self { lane: Lane::Computing, weight: 1, niceness: 19 };
-    /// Its nodes have few duties or none, and need about a tenth of a processor.
-    pub(crate) const IDLE: Self = Self { lane: Lane::Waiting, weight: 1, niceness: 10 };
-    /// Its nodes or connections need up to a quarter of a processor.
-    pub(crate) const LIGHT: Self = Self { lane: Lane::Waiting, weight: 2, niceness: 10 };
+    pub(crate) const COMPUTING: Self = Self { lane: Lane::Computing, niceness: 19 };
     /// Its nodes repeat what was late, up to a time limit.
-    pub(crate) const CLUSTER: Self = Self { lane: Lane::Waiting, weight: 4, niceness: 10 };
-    /// It runs several browsers or apps with their nodes.
-    pub(crate) const BROWSERS: Self = Self { lane: Lane::Waiting, weight: 8, niceness: 10 };
+    pub(crate) const PATIENT: Self = Self { lane: Lane::Waiting, niceness: 10 };
     /// Its test counts missed duties in long slots.
-    pub(crate) const PUNCTUAL: Self = Self { lane: Lane::Waiting, weight: 4, niceness: 1 };
+    pub(crate) const PUNCTUAL: Self = Self { lane: Lane::Waiting, niceness: 1 };
     /// Its test counts missed duties in short slots.
-    pub(crate) const BUSY: Self = Self { lane: Lane::Busy, weight: 1, niceness: 1 };
+    pub(crate) const BUSY: Self = Self { lane: Lane::Busy, niceness: 1 };
 }
 
 /// Process that checks something.
@@ -60,17 +54,15 @@ pub(crate) struct Job {
     pub(crate) name: String,
     pub(crate) command: Command,
     pub(crate) load: Load,
-    /// Rough duration.
-    pub(crate) seconds: u32,
     /// Command with which a person runs only this.
     pub(crate) repetition: String,
 }
 
 impl Job {
-    /// Work without real nodes, which starts early.
+    /// Work without real nodes.
     pub(crate) fn new(name: &str, command: Command) -> Self {
         let repetition = shown(&command);
-        Self { name: name.to_owned(), command, load: Load::COMPUTING, seconds: 60, repetition }
+        Self { name: name.to_owned(), command, load: Load::COMPUTING, repetition }
     }
 
     pub(crate) fn repeated_by(self, command: &str) -> Self {
@@ -82,6 +74,11 @@ impl Job {
         let options = ["--include-ignored", "--test-threads=1", "--exact"];
         let command = with_arguments(&self.command, [&options[..], tests].concat());
         Self { name: format!("{} again", self.name), command, ..self }
+    }
+
+    /// The name of one of its tests, with that of the job unless the job is this test.
+    pub(crate) fn name_of_test(&self, test: &str) -> String {
+        if self.name.ends_with(test) { self.name.clone() } else { format!("{}: {test}", self.name) }
     }
 
     /// The file in this folder that gets its output.
@@ -103,7 +100,10 @@ impl Job {
                 print_line(&format!("FAILED  {}: {test}", self.name));
             }
         };
-        let status = self.run_to(&log, &skip_list, announce);
+        let (status, cpu) = match self.run_to(&log, &skip_list, announce) {
+            Ok((status, cpu)) => (Ok(status), cpu),
+            Err(error) => (Err(error), Duration::ZERO),
+        };
         let read = |path: &Path| {
             String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned()
         };
@@ -112,16 +112,17 @@ impl Job {
             status,
             output: read(&log),
             skip_list: read(&skip_list),
-            took: began.elapsed(),
+            times: Times { elapsed: began.elapsed(), cpu },
         }
     }
 
+    /// Returns how the program ended, and its CPU time.
     fn run_to(
         &self,
         log: &Path,
         skip_list: &Path,
         mut failed: impl FnMut(&str),
-    ) -> std::io::Result<ExitStatus> {
+    ) -> std::io::Result<(ExitStatus, Duration)> {
         let output = File::create(log)?;
         // It can be left from an earlier run.
         File::create(skip_list)?;
@@ -135,13 +136,17 @@ impl Job {
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let mut written = BufReader::new(File::open(log)?);
         let mut line = Vec::new();
-        end_of(command.spawn()?, JOB_TIMEOUT, || {
+        let program = command.spawn()?;
+        let mut meter = CpuMeter::new(program.id());
+        let status = end_of(program, JOB_TIMEOUT, || {
+            meter.sample();
             while written.read_until(b'\n', &mut line).is_ok() && line.ends_with(b"\n") {
                 let text = without_colors(&String::from_utf8_lossy(&line));
                 failed_test_in(&text).into_iter().for_each(&mut failed);
                 line.clear();
             }
-        })
+        })?;
+        Ok((status, meter.total()))
     }
 }
 
@@ -154,6 +159,7 @@ fn end_of(
 ) -> std::io::Result<ExitStatus> {
     let deadline = Instant::now() + limit;
     loop {
+        meanwhile();
         if let Some(status) = program.try_wait()? {
             return Ok(status);
         }
@@ -163,7 +169,6 @@ fn end_of(
             let minutes = limit.as_secs() / 60;
             return Err(Error::new(ErrorKind::TimedOut, format!("killed after {minutes} minutes")));
         }
-        meanwhile();
         std::thread::sleep(Duration::from_millis(50));
     }
 }
@@ -175,7 +180,7 @@ pub(crate) struct Finished {
     pub(crate) output: String,
     /// Its skipped tests with their reasons, one per line.
     pub(crate) skip_list: String,
-    took: Duration,
+    pub(crate) times: Times,
 }
 
 impl Finished {
@@ -194,7 +199,7 @@ impl Finished {
 
     /// Prints a line if it succeeded, and its output if not.
     pub(crate) fn show(&self) {
-        let seconds = self.took.as_secs_f64();
+        let seconds = self.times.elapsed.as_secs_f64();
         let name = &self.job.name;
         if self.has_passed() {
             let Counts { passed, skipped, .. } = self.counts();

@@ -1,6 +1,6 @@
 //! The part of each test, and its load on the machine.
 //!
-//! Each test has exactly one part, so both test commands together run all of them once. A test
+//! Each test has exactly one part, so `cargo xtask test --all` runs all of them once. A test
 //! without a row only computes, and belongs to the part `crates`. The part `searches` has no rows:
 //! it runs what the everyday tests leave out.
 
@@ -66,8 +66,6 @@ impl Part {
 pub(crate) struct Place {
     pub(crate) part: Part,
     pub(crate) load: Load,
-    /// Rough duration. Longer tests start first, so that none runs alone at the end.
-    pub(crate) seconds: u32,
 }
 
 struct Row {
@@ -78,22 +76,16 @@ struct Row {
     place: Place,
 }
 
-const fn row(
-    program: &'static str,
-    tests: &'static str,
-    part: Part,
-    load: Load,
-    seconds: u32,
-) -> Row {
-    Row { program, tests, place: Place { part, load, seconds } }
+const fn row(program: &'static str, tests: &'static str, part: Part, load: Load) -> Row {
+    Row { program, tests, place: Place { part, load } }
 }
 
-const fn everyday(program: &'static str, seconds: u32) -> Row {
-    row(program, "", Part::Everyday, Load::COMPUTING, seconds)
+const fn everyday(program: &'static str) -> Row {
+    row(program, "", Part::Everyday, Load::COMPUTING)
 }
 
-const fn processes(program: &'static str, tests: &'static str, load: Load, seconds: u32) -> Row {
-    row(program, tests, Part::Processes, load, seconds)
+const fn processes(program: &'static str, tests: &'static str, load: Load) -> Row {
+    row(program, tests, Part::Processes, load)
 }
 
 const PROCESSES: &str = "hearth-tests processes";
@@ -104,84 +96,64 @@ const DESKTOP: &str = "hearth-tests desktop";
 /// The first row that fits a test applies.
 const TABLE: &[Row] = &[
     // The rules that protect the stake. None of these tests depends on the speed of the machine.
-    row("hearth-tests smoke", "", Part::Everyday, Load::LIGHT, 20),
-    everyday("hearth-tests simulation", 120),
-    everyday("hearth-ssv-duties", 90),
-    everyday("hearth-slashing", 30),
-    everyday("hearth-obol", 30),
-    everyday("hearth-ssv", 20),
-    everyday("hearth-shared-stake", 10),
-    everyday("hearth-dkg", 10),
-    everyday("hearth-crypto", 10),
-    everyday("hearth-qbft", 5),
-    everyday("hearth-duties", 5),
-    everyday("hearth-signer", 5),
-    everyday("hearth-signer-process", 5),
-    everyday("hearth-lobby", 5),
-    everyday("hearth-keystore", 1),
-    everyday("hearth-types", 1),
-    everyday("hearth-files", 1),
+    row("hearth-tests smoke", "", Part::Everyday, Load::PATIENT),
+    everyday("hearth-tests simulation"),
+    everyday("hearth-ssv-duties"),
+    everyday("hearth-slashing"),
+    everyday("hearth-obol"),
+    everyday("hearth-ssv"),
+    everyday("hearth-shared-stake"),
+    everyday("hearth-dkg"),
+    everyday("hearth-crypto"),
+    everyday("hearth-qbft"),
+    everyday("hearth-duties"),
+    everyday("hearth-signer"),
+    everyday("hearth-signer-process"),
+    everyday("hearth-lobby"),
+    everyday("hearth-keystore"),
+    everyday("hearth-types"),
+    everyday("hearth-files"),
     //
-    row(EXTERNAL, "evm::", Part::Lodestar, Load::LIGHT, 20),
-    row(EXTERNAL, "devnet::", Part::Lodestar, Load::PUNCTUAL, 300),
+    row(EXTERNAL, "evm::", Part::Lodestar, Load::PATIENT),
+    row(EXTERNAL, "devnet::", Part::Lodestar, Load::PUNCTUAL),
     row(
         WAITING,
         "deposit::deposit_is_followed_on_the_chain_of_a_real_client",
         Part::Lodestar,
         Load::PUNCTUAL,
-        300,
     ),
     //
-    row(DESKTOP, "homes::four_homes", Part::Window, Load::BROWSERS, 200),
-    row(DESKTOP, "rehearsal::owner", Part::Window, Load::CLUSTER, 130),
-    row(DESKTOP, "", Part::Window, Load::CLUSTER, 60),
-    row("hearth-app", "", Part::Window, Load::COMPUTING, 1),
+    row(DESKTOP, "", Part::Window, Load::PATIENT),
+    row("hearth-app", "", Part::Window, Load::COMPUTING),
     //
-    row("hearth-tests tidy", "", Part::Lints, Load::COMPUTING, 30),
+    row("hearth-tests tidy", "", Part::Lints, Load::COMPUTING),
     //
-    processes(WAITING, "signing_history::node_and_its_clone", Load::LIGHT, 330),
-    processes(WAITING, "signing_history::new_cluster", Load::LIGHT, 90),
-    processes(WAITING, "bounds::", Load::PUNCTUAL, 300),
-    processes(WAITING, "faulty_beacon_node::only_real", Load::BUSY, 60),
-    processes(WAITING, "fee_recipient::", Load::BUSY, 60),
-    processes(WAITING, "judged_by_chain::", Load::BUSY, 60),
-    processes(WAITING, "missed_duties::", Load::BUSY, 60),
-    processes(WAITING, "secrets::", Load::BUSY, 60),
-    processes(WAITING, "several::", Load::BUSY, 60),
-    processes(WAITING, "stopped::", Load::BUSY, 60),
-    processes(WAITING, "clients::makers::", Load::LIGHT, 30),
-    processes(WAITING, "clients::version_that_exits", Load::LIGHT, 100),
-    processes(WAITING, "clients::", Load::IDLE, 100),
-    processes(WAITING, "deposit::rest_is_due", Load::LIGHT, 50),
-    processes(WAITING, "power::three_operators", Load::LIGHT, 50),
-    processes(WAITING, "rehearsal::committee::", Load::LIGHT, 100),
-    processes(WAITING, "rehearsal::shared_stake::", Load::LIGHT, 150),
-    processes(WAITING, "", Load::CLUSTER, 50),
-    processes(PROCESSES, "end_to_end::cluster_of_a_key_ceremony", Load::BUSY, 30),
-    processes(PROCESSES, "end_to_end::cluster_stops_without_two", Load::BUSY, 30),
-    processes(PROCESSES, "end_to_end::committee_of_ssv_network", Load::BUSY, 30),
-    processes(PROCESSES, "end_to_end::demo_includes_every", Load::BUSY, 30),
-    processes(PROCESSES, "end_to_end::invalid_messages_cost_no_duty", Load::BUSY, 30),
-    processes(PROCESSES, "end_to_end::killing_one_operator", Load::BUSY, 30),
-    processes(PROCESSES, "changes::", Load::CLUSTER, 200),
-    processes(PROCESSES, "", Load::CLUSTER, 10),
-    processes(EXTERNAL, "", Load::BUSY, 1),
-    processes("hearth-tests remote", "", Load::LIGHT, 70),
-    processes("hearth-tests compatibility", "", Load::CLUSTER, 10),
-    processes("hearth-p2p routers", "", Load::LIGHT, 60),
-    processes("hearth-p2p it", "", Load::LIGHT, 20),
-    processes("hearth-beacon it", "", Load::LIGHT, 50),
-    processes("hearth-setup", "", Load::CLUSTER, 70),
-    //
-    row("hearth-soak hours", "", Part::Crates, Load::COMPUTING, 55),
-    row("hearth-fuzz replay", "", Part::Crates, Load::COMPUTING, 55),
-    row("hearth-ssv-owner", "", Part::Crates, Load::COMPUTING, 35),
-    row("hearth-ssv-node", "", Part::Crates, Load::COMPUTING, 30),
-    row("hearth-status alerts", "", Part::Crates, Load::COMPUTING, 25),
-    row("hearth-update updates", "", Part::Crates, Load::COMPUTING, 25),
+    processes(WAITING, "bounds::", Load::PUNCTUAL),
+    processes(WAITING, "faulty_beacon_node::only_real", Load::BUSY),
+    processes(WAITING, "fee_recipient::", Load::BUSY),
+    processes(WAITING, "judged_by_chain::", Load::BUSY),
+    processes(WAITING, "missed_duties::", Load::BUSY),
+    processes(WAITING, "secrets::", Load::BUSY),
+    processes(WAITING, "several::", Load::BUSY),
+    processes(WAITING, "stopped::", Load::BUSY),
+    processes(WAITING, "", Load::PATIENT),
+    processes(PROCESSES, "end_to_end::cluster_of_a_key_ceremony", Load::BUSY),
+    processes(PROCESSES, "end_to_end::cluster_stops_without_two", Load::BUSY),
+    processes(PROCESSES, "end_to_end::committee_of_ssv_network", Load::BUSY),
+    processes(PROCESSES, "end_to_end::demo_includes_every", Load::BUSY),
+    processes(PROCESSES, "end_to_end::invalid_messages_cost_no_duty", Load::BUSY),
+    processes(PROCESSES, "end_to_end::killing_one_operator", Load::BUSY),
+    processes(PROCESSES, "", Load::PATIENT),
+    processes(EXTERNAL, "", Load::BUSY),
+    processes("hearth-tests remote", "", Load::PATIENT),
+    processes("hearth-tests compatibility", "", Load::PATIENT),
+    processes("hearth-p2p routers", "", Load::PATIENT),
+    processes("hearth-p2p it", "", Load::PATIENT),
+    processes("hearth-beacon it", "", Load::PATIENT),
+    processes("hearth-setup", "", Load::PATIENT),
 ];
 
-const WITHOUT_ROW: Place = Place { part: Part::Crates, load: Load::COMPUTING, seconds: 1 };
+const WITHOUT_ROW: Place = Place { part: Part::Crates, load: Load::COMPUTING };
 
 /// Ignored tests with real nodes that no part runs: they write into the repository, or need Geth
 /// and Prysm.

@@ -79,14 +79,14 @@ pub(crate) fn late_tests(output: &str) -> Option<Vec<&str>> {
     let tests = failed_tests(output);
     let is_late = |message: &str| message.contains(LATE);
     // A test can also fail without a panic, by returning an error.
-    let has_timed_out = |test: &&str| panic_messages(output_of(output, test)).any(is_late);
+    let has_timed_out = |test: &&str| panic_messages(output_of_failure(output, test)).any(is_late);
     // Panics of other threads, of child processes and in quoted logs count as well.
     let is_only_late = panic_messages(output).all(is_late) && !output.contains(NEVER_REPEAT);
     (!tests.is_empty() && tests.iter().all(has_timed_out) && is_only_late).then_some(tests)
 }
 
 /// Output of one failed test.
-fn output_of<'a>(output: &'a str, test: &str) -> &'a str {
+pub(crate) fn output_of_failure<'a>(output: &'a str, test: &str) -> &'a str {
     let rest =
         output.split_once(&format!("\n---- {test} stdout ----")).map_or("", |(_, rest)| rest);
     rest.split_once(" stdout ----\n").map_or(rest, |(own, _)| own)

@@ -1,9 +1,9 @@
 //! Runs jobs next to each other, while later ones are still built.
 //!
 //! Tests with real nodes mostly wait, so the compiler and other tests use the processor in the
-//! meantime. A node without CPU time misses duties, so each job has a priority, and few
-//! clusters run at once. If tests still fail, and only with the mark of lateness, they run again
-//! without other programs.
+//! meantime. A node without CPU time misses duties, so each job has a priority, and the measured CPU
+//! use of the running nodes must fit the machine. If tests still fail, and only with the mark of
+//! lateness, they run again without other programs.
 
 use std::cmp::Reverse;
 use std::path::Path;
@@ -13,10 +13,11 @@ use std::time::Instant;
 use anyhow::{Context, Result, bail};
 use xtask::steps::{print_line, target_folder};
 
-use super::job::{Finished, Job, Lane, Load};
+use super::job::{Finished, Job, Lane};
 use super::progress::{PROGRESS_INTERVAL, Progress};
 use super::speed::Capacity;
 use super::summary::Summary;
+use super::times::{Measurements, Times};
 
 enum Event {
     Added(Vec<Job>),
@@ -42,13 +43,19 @@ pub(crate) fn run(build: impl FnOnce(&Queue) -> Result<()> + Send) -> Result<()>
     std::fs::create_dir_all(&logs).with_context(|| format!("cannot create {}", logs.display()))?;
     let mut summary = Summary::default();
     let mut late = Vec::new();
+    let mut measurements = Measurements::default();
     let built = run_all(build, Capacity::measure(), &logs, |finished| {
         finished.show();
+        if finished.has_passed() {
+            measurements.add(&finished.job.name, finished.times);
+        }
         if let Some(job) = summary.add_first(finished) {
             print_line("Tests that timed out will run again at the end, on their own.");
             late.push(job);
         }
     });
+    measurements.write(&logs).context("cannot write the measured times")?;
+
     for job in late {
         let finished = job.run(&logs);
         finished.show();
@@ -80,8 +87,8 @@ fn run_all(
             let outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| build(&queue)));
             queue.0.send(Event::Closed(outcome.unwrap_or_else(|_| bail!("the build has panicked"))))
         });
-        let mut waiting: Vec<Job> = Vec::new();
-        let mut running: Vec<Load> = Vec::new();
+        let mut waiting: Vec<(Demand, Job)> = Vec::new();
+        let mut running: Vec<Demand> = Vec::new();
         let mut built = None;
         let mut progress = Progress::default();
         let began = Instant::now();
@@ -94,13 +101,15 @@ fn run_all(
 
             match event {
                 Event::Added(jobs) => {
-                    waiting.extend(jobs);
-                    waiting.sort_by_key(|job| Reverse(job.seconds));
+                    waiting.extend(jobs.into_iter().map(|job| (Demand::of_job(&job), job)));
+                    // Long jobs start first, so that none runs alone at the end.
+                    waiting
+                        .sort_by_cached_key(|(_, job)| Reverse(Times::of_job(&job.name).elapsed));
                 }
                 Event::Closed(outcome) => built = Some(outcome),
                 Event::Finished(finished) => {
-                    if let Some(place) = running.iter().position(|load| *load == finished.job.load)
-                    {
+                    let demand = Demand::of_job(&finished.job);
+                    if let Some(place) = running.iter().position(|other| *other == demand) {
                         running.swap_remove(place);
                     }
                     progress.finish(&finished.job);
@@ -108,10 +117,10 @@ fn run_all(
                 }
             }
             while let Some(place) =
-                next(&Vec::from_iter(waiting.iter().map(|job| job.load)), &running, capacity)
+                next(&Vec::from_iter(waiting.iter().map(|(demand, _)| *demand)), &running, capacity)
             {
-                let job = waiting.remove(place);
-                running.push(job.load);
+                let (demand, job) = waiting.remove(place);
+                running.push(demand);
                 progress.start(&job, logs);
                 let sender = sender.clone();
                 scope.spawn(move || drop(sender.send(Event::Finished(Box::new(job.run(logs))))));
@@ -123,13 +132,30 @@ fn run_all(
     })
 }
 
+/// The part of a lane's capacity that a job takes.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+struct Demand {
+    lane: Lane,
+    weight: usize,
+}
+
+impl Demand {
+    fn of_job(job: &Job) -> Self {
+        let lane = job.load.lane;
+        let weight = match lane {
+            Lane::Waiting => Times::of_job(&job.name).core_percent(),
+            Lane::Computing | Lane::Busy => 1,
+        };
+        Self { lane, weight }
+    }
+}
+
 /// Place of a waiting job that may start. The jobs of a lane keep their order, so that a heavy one
 /// gets its turn.
-fn next(waiting: &[Load], running: &[Load], capacity: Capacity) -> Option<usize> {
+fn next(waiting: &[Demand], running: &[Demand], capacity: Capacity) -> Option<usize> {
     [Lane::Busy, Lane::Waiting, Lane::Computing].into_iter().find_map(|lane| {
-        let used: usize =
-            running.iter().filter(|load| load.lane == lane).map(|load| load.weight).sum();
-        let (place, first) = waiting.iter().enumerate().find(|(_, load)| load.lane == lane)?;
+        let used: usize = running.iter().filter(|job| job.lane == lane).map(|job| job.weight).sum();
+        let (place, first) = waiting.iter().enumerate().find(|(_, job)| job.lane == lane)?;
         (used == 0 || used + first.weight <= capacity.for_lane(lane)).then_some(place)
     })
 }
@@ -138,17 +164,19 @@ fn next(waiting: &[Load], running: &[Load], capacity: Capacity) -> Option<usize>
 mod tests {
     use super::*;
 
-    const CAPACITY: Capacity = Capacity { computing: 1, waiting: 6, busy: 1 };
+    const CAPACITY: Capacity = Capacity { computing: 1, waiting: 75, busy: 1 };
 
     #[test]
     fn jobs_start_while_the_machine_has_room() {
-        let [computing, light, cluster, browsers] =
-            [Load::COMPUTING, Load::LIGHT, Load::CLUSTER, Load::BROWSERS];
+        let [light, cluster, browsers] =
+            [25, 50, 100].map(|weight| Demand { lane: Lane::Waiting, weight });
+        let [computing, busy] =
+            [Lane::Computing, Lane::Busy].map(|lane| Demand { lane, weight: 1 });
         for (name, waiting, running, expected) in [
             ("nothing waits", &[][..], &[][..], None),
             ("a cluster next to computing", &[computing, cluster], &[computing], Some(1)),
             ("computing next to a cluster", &[cluster, computing], &[cluster], Some(1)),
-            ("one busy cluster at a time", &[Load::BUSY, light], &[Load::BUSY], Some(1)),
+            ("one busy cluster at a time", &[busy, light], &[busy], Some(1)),
             ("a light job fits", &[light], &[cluster], Some(0)),
             ("no job passes a heavy one", &[browsers, light], &[cluster], None),
             ("a job that never fits runs alone", &[browsers], &[computing], Some(0)),

@@ -8,9 +8,10 @@ use super::job::Lane;
 const ROUNDS: u64 = 20_000_000;
 const FAST_MS: u128 = 500;
 
-/// Weight of waiting tests that one processor serves in time.
-const WEIGHT_OF_FAST_PROCESSOR: usize = 6;
-const WEIGHT_OF_SLOW_PROCESSOR: usize = 4;
+/// How much of one processor the waiting tests may use, in percent. Their times were measured on a
+/// fast one.
+const WEIGHT_OF_FAST_PROCESSOR: usize = 75;
+const WEIGHT_OF_SLOW_PROCESSOR: usize = 50;
 /// With more processors, the nodes would wait for the disk.
 const MAX_PROCESSORS_FOR_NODES: usize = 6;
 

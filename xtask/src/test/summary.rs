@@ -5,8 +5,9 @@ use std::path::Path;
 
 use xtask::steps::{SKIPPED, list};
 
+use super::excerpt::excerpt;
 use super::job::{Finished, Job};
-use super::report::{Counts, late_tests};
+use super::report::{Counts, late_tests, output_of_failure};
 
 /// More tests than these with one reason to skip them are only counted.
 const MAX_NAMED_SKIPS: usize = 3;
@@ -17,7 +18,8 @@ pub(crate) struct Summary {
     counts: Counts,
     /// Skipped tests by their reason.
     skipped: BTreeMap<String, BTreeSet<String>>,
-    repeated: Vec<String>,
+    /// Each retried test with its first failure.
+    retried: Vec<String>,
     failed: Vec<Finished>,
 }
 
@@ -31,7 +33,11 @@ impl Summary {
             return None;
         };
         self.count(&finished, Counts { failed: 0, ..finished.counts() });
-        self.repeated.extend(late.iter().map(|test| format!("{}: {test}", finished.job.name)));
+        for test in &late {
+            let title = finished.job.name_of_test(test);
+            let failure = excerpt(output_of_failure(&finished.output, test));
+            self.retried.push([vec![title], failure].concat().join("\n      "));
+        }
         Some(finished.job.only(&late))
     }
 
@@ -53,16 +59,15 @@ impl Summary {
         }
     }
 
-    /// Skipped and repeated tests, and the counts in the last line.
+    /// Skipped and retried tests, and the counts in the last line.
     pub(crate) fn text(&self) -> String {
         let lines = |(reason, tests): (&String, &BTreeSet<String>)| match tests.len() {
             0..=MAX_NAMED_SKIPS => tests.iter().map(|test| format!("{test}: {reason}")).collect(),
             count => vec![format!("{count} tests: {reason}")],
         };
         let skipped = list(SKIPPED, self.skipped.iter().flat_map(lines));
-        let repeated =
-            list("Late in the first run, and repeated without other programs", &self.repeated);
-        format!("{skipped}{repeated}\n{}", self.counts)
+        let retried = list("Late at first, and retried on an idle machine", &self.retried);
+        format!("{skipped}{retried}\n{}", self.counts)
     }
 
     /// Commands that repeat the failed programs, and then their failures. `None`: all have passed.
@@ -84,10 +89,10 @@ mod tests {
     use std::process::Command;
 
     use super::*;
-    use crate::test::marks::LATE;
+    use crate::test::marks::{LATE, NEVER_REPEAT};
 
     #[test]
-    fn summary_names_each_repetition_and_each_skipped_test() {
+    fn summary_names_each_skipped_test_and_each_retry_with_its_first_failure() {
         let mut summary = Summary::default();
         let skips = "echo 'c: no Charon' >>\"$HEARTH_SKIPPED\"";
         let again =
@@ -100,7 +105,8 @@ mod tests {
         ]));
         summary.add_last(run("echo 'test result: ok. 1 passed; 0 failed'"));
         let expected = "\nSkipped, completely or in part:\n  c: no Charon\n\
-            \nLate in the first run, and repeated without other programs:\n  nodes: a::b\n\
+            \nLate at first, and retried on an idle machine:\n  nodes: a::b\n      \
+            thread a panicked at a.rs:1:9:\n      [late]\n\
             \n3 passed, 0 failed, 1 skipped";
         assert_eq!((summary.text().as_str(), summary.failed.len()), (expected, 0));
     }
@@ -125,6 +131,11 @@ mod tests {
             (
                 "a crash",
                 format!("{}; kill -KILL $$", failure(LATE)),
+                "\n3 passed, 1 failed, 0 skipped",
+            ),
+            (
+                "a node's panic in a late test",
+                format!("{}; echo '{NEVER_REPEAT} a node misbehaved'; exit 101", failure(LATE)),
                 "\n3 passed, 1 failed, 0 skipped",
             ),
             ("no test", "exit 1".to_owned(), "\n0 passed, 1 failed, 0 skipped"),
