@@ -14,7 +14,8 @@ use super::programs::Finder;
 use crate::{arm64, compatibility, cross_check, realchain, system, windows};
 
 /// Commits whose nodes run next to those of this one.
-const EARLIER: [&str; 4] = [compatibility::OLDEST, system::OLD, "e66b7b3d3", "6d13e7186"];
+const EARLIER: [&str; 5] =
+    [compatibility::OLDEST, system::OLD, "e66b7b3d3", "6d13e7186", "388754afb"];
 
 /// Parts in `tests/external/interop`: name, start of the tests' names, variable, and its program.
 const INTEROP: [(&str, &str, &str, &str); 8] = [
