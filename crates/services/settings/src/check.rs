@@ -8,7 +8,7 @@ use hearth_types::typed::items;
 use toml::de::{DeTable, DeValue};
 
 use crate::file::MAX_BATTERY_LIMIT;
-use crate::secrets::secrets_in;
+use crate::secrets::redacted_error;
 use crate::settings::{FILE_NAME, Settings, SettingsError, first_faults, line_of, read_text};
 
 /// Size of the graffiti in a block.
@@ -45,8 +45,7 @@ fn faults_of_values(settings: &Settings, text: &str) -> Vec<String> {
         Some(line) => format!("line {line} of {FILE_NAME}, {}", fault.key),
         None => fault.key.to_owned(),
     };
-    let reason =
-        |fault: &Fault| secrets_in(&fault.value.as_str().into()).remove_from(&fault.reason);
+    let reason = |fault: &Fault| redacted_error(&fault.reason, &fault.value.as_str().into());
     first_faults(
         faults(settings).iter().map(|fault| format!("{}: {}", place(fault), reason(fault))),
     )

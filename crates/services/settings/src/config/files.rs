@@ -11,7 +11,7 @@ use toml::{Table, Value};
 
 use crate::check::reasons;
 use crate::keys::{KeyPath, suggest};
-use crate::secrets::secrets_in;
+use crate::secrets::redacted_error;
 use crate::settings::{FILE_NAME, Settings, read_text, syntax_error};
 
 /// The `[ssv]` table, the only one whose entries are separate settings.
@@ -126,10 +126,9 @@ impl SettingsFile {
                 continue;
             }
 
-            let secrets = secrets_in(value);
             problems.extend(reasons.iter().map(|reason| ConfigProblem {
                 key: key.join("."),
-                reason: secrets.remove_from(reason),
+                reason: redacted_error(reason, value),
                 file: path.display().to_string(),
                 cluster: cluster.clone(),
             }));

@@ -193,12 +193,35 @@ fn mistyped_addresses_are_listed_without_their_secrets() {
         ("https://u:pw(hunter2)a.example", json!(["https://…"])),
         ("https://a.example\\hunter2", json!(["https://a.example/…"])),
         ("https://a.example /v2/hunter2", json!(["https://a.example", "…"])),
+        ("u:hunter2.a.example a.example:hunter2", json!(["…", "…"])),
+        ("u:hunter2:5052 [::1]:hunter2 pw(hunter2)a.example", json!(["…", "…", "…"])),
+        ("https://u:hunter2 ftp://u:hunter2", json!(["https://…", "…"])),
+        ("http://[::1]:1 [fe80::1%eth0]:1", json!(["http://[::1]:1", "[fe80::1%eth0]:1"])),
+        ("2001:db8::a :3610 enr:-aB_3", json!(["2001:db8::a", ":3610", "enr:-aB_3"])),
     ] {
         // Unlike that of a beacon node, the error about an invalid relay quotes it.
         let home = Home::new(&format!("relays = '{typed}'"));
         assert_eq!(home.entry("relays").value, expected, "{typed}");
         let listed = format!("{:?}", list_files(home.path(), &ConfigTarget::Automatic).unwrap());
         assert!(!listed.contains("hunter2"), "{listed}");
+    }
+}
+
+#[test]
+fn errors_keep_their_example_and_quote_harmless_values() {
+    for (typed, shown) in [
+        ("maya:hunter2", "…"),
+        ("127.0.0.1:362o", "…"),
+        ("127.0.0.1:99999", "127.0.0.1:99999"),
+        ("nas.example:3620", "nas.example:3620"),
+        ("yes!", "yes!"),
+    ] {
+        let home = Home::new(&format!("metrics = '{typed}'"));
+        let problems = list_files(home.path(), &ConfigTarget::Automatic).unwrap().problems;
+        let expected = format!(
+            "\"{shown}\" is not an address of this computer with a port, such as 127.0.0.1:3620"
+        );
+        assert!(problems[0].reason.contains(&expected), "{problems:?}");
     }
 }
 

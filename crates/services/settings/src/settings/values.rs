@@ -13,7 +13,7 @@ use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};
 use toml::de::DeTable;
 
 use super::{Settings, first_faults};
-use crate::secrets::secrets_in;
+use crate::secrets::redacted_error;
 
 /// Maximum number of SSV accounts to watch. Each adds requests to the execution client.
 const MAX_OWNERS: usize = 16;
@@ -146,7 +146,7 @@ pub(super) fn malformed_settings(text: &str) -> Vec<String> {
         let value = values.get(name)?;
         let alone = toml::Table::from_iter([(name.to_owned(), value.clone())]);
         let error = Settings::deserialize(alone).err()?;
-        let reason = secrets_in(value).remove_from(error.message().trim_end());
+        let reason = redacted_error(error.message().trim_end(), value);
         Some(format!("line {}, {name}: {reason}", line(key.span().start)))
     };
     first_faults(table.get_ref().keys().filter_map(fault))

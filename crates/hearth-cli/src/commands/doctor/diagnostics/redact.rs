@@ -85,10 +85,14 @@ impl Redactor {
         Ok(Self { secrets, known, replacements, forms, seen: Placeholders::default() })
     }
 
-    /// Redacts a text: first the secrets, then the known strings, and then each form in turn.
+    /// Redacts a text: first the secrets, and then the other values.
     pub(super) fn text(&mut self, text: &str) -> String {
-        let Self { secrets, known, replacements, forms, seen } = self;
-        let mut text = secrets.remove_from(text);
+        self.replace_values(self.secrets.remove_from(text))
+    }
+
+    /// Replaces the known strings, and then each form in turn.
+    fn replace_values(&mut self, mut text: String) -> String {
+        let Self { known, replacements, forms, seen, .. } = self;
         if let Some(known) = known {
             let replacement = |found: &Captures<'_>| {
                 replacements.get(&value(found).to_lowercase()).cloned().unwrap_or_default()
@@ -105,11 +109,14 @@ impl Redactor {
 
     /// Redacts a value that's known to be an address, even if it's just a hostname.
     pub(super) fn address(&mut self, address: &str) -> String {
-        let shown = self.text(address);
-        let is_hostname = shown == address
-            && address.contains(char::is_alphabetic)
-            && !address.contains('/')
-            && !address.contains(HIDDEN);
+        if address.contains('/') || address.contains(HIDDEN) {
+            return self.text(address);
+        }
+
+        // A host is replaced as a whole. It may share its domain with a mistyped address, so
+        // removing the secrets first would leave a piece that no longer looks like a host.
+        let shown = self.replace_values(address.to_owned());
+        let is_hostname = shown == address && address.contains(char::is_alphabetic);
         if is_hostname { self.seen.address(address) } else { shown }
     }
 

@@ -70,6 +70,27 @@ fn broken_settings_are_described_and_their_secrets_stay_out_of_the_log() {
     }
 }
 
+// Shows: redacted-report
+#[test]
+fn problems_do_not_quote_a_login_without_its_at_sign() {
+    let text = "relays = ['maya:hunter2secret.relay.example.org', 'relay.example.org:hunter3']\n\
+                metrics = 'maya:hunter4'";
+    let report = Report::of_stopped_node(text, "hunter3 or hunter4 is wrong");
+    assert_eq!(report.settings()["relays"], json!(["…", "…"]));
+    assert_eq!(report.settings()["problems"].as_array().unwrap().len(), 3);
+    assert!(report.file("log.txt").contains("… or … is wrong"));
+    report.assert_lacks(&["hunter", "maya:", "example.org"]);
+}
+
+#[test]
+fn hosts_in_the_domain_of_a_mistyped_address_get_placeholders() {
+    let text = "beacon-nodes = ['beacon.maya-home.org/v2/KEYJJJJ']\n\
+                time-servers = ['clock7.maya-home.org', 'clock8.maya-home.org:123']";
+    let report = Report::of_stopped_node(text, "");
+    assert_eq!(report.settings()["time-servers"], json!(["host-1", "host-2:123"]));
+    report.assert_lacks(&["KEYJJJJ", "maya-home", "clock7", "clock8"]);
+}
+
 #[test]
 fn settings_of_a_cluster_are_included() {
     let folder = data_folder("");
