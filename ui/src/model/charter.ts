@@ -84,3 +84,8 @@ function parseList(text: string): string[] {
     .map((line) => line.trim())
     .filter((line) => line !== "");
 }
+
+/** The command that exports a month's report, or `null` if `month`, which may come from a server, isn't `YYYY-MM`. */
+export function reportCommand(month: string): string | null {
+  return /^\d{4}-\d\d$/.test(month) ? `hearth report ${month} --json` : null;
+}

@@ -5,13 +5,18 @@ import { START_MS } from "../../src/backend/fake/clocks";
 import { FakeCharters } from "../../src/backend/fake/charter";
 import { friends } from "../../src/backend/fake/world";
 import { monthText } from "../../src/lib/format";
-import { draftOf, formIn, hasSigned, isBelow, wholeVotes } from "../../src/model/charter";
+import { draftOf, formIn, hasSigned, isBelow, reportCommand, wholeVotes } from "../../src/model/charter";
 import Budget from "../../src/screens/charter/Budget.svelte";
 
 const { draft } = new FakeCharters(friends(), () => START_MS).show();
 
 test("a month has its name and year", () => {
   expect([monthText("2026-11"), monthText("2027-01")]).toEqual(["November 2026", "January 2027"]);
+});
+
+test("the command that exports a report only accepts a month", () => {
+  expect(reportCommand("2026-11")).toBe("hearth report 2026-11 --json");
+  for (const month of ["", "2026-11; id", "$(id) 2026-11", "2026-11\n"]) expect(reportCommand(month)).toBeNull();
 });
 
 test("the budget is shown in whole votes, never better than it is", () => {

@@ -4,12 +4,14 @@ import { expect, test } from "vitest";
 
 import ErrorCard from "../../src/components/ErrorCard.svelte";
 import Facts from "../../src/components/Facts.svelte";
+import NodeCommand from "../../src/components/NodeCommand.svelte";
 import Plot from "../../src/components/plot/Plot.svelte";
 import Timeline from "../../src/screens/duties/Timeline.svelte";
 import { START_MS } from "../../src/backend/fake/clocks";
 import { HOODI, World } from "../../src/backend/fake/world";
 import { ownError } from "../../src/backend/errors";
 import { timeline } from "../../src/model/timeline";
+import WithApp from "./WithApp.svelte";
 
 test("an error card shows the raw error only in its details", () => {
   render(ErrorCard, { props: { error: ownError("not_running", "os error 13") } });
@@ -28,6 +30,13 @@ test.each(["not_allowed", "bad_request", "too_much", "unwritable", "not_ready"])
     expect(lines.map((line) => line.textContent)).toEqual(["It failed. Check it."]);
   },
 );
+
+test.each([true, false])("a command says where to run it if it came from a server: %s", (isUsed) => {
+  const wrapperProps = { app: { server: { isUsed } } };
+  render(NodeCommand, { props: { command: "hearth doctor" } }, { wrapper: WithApp, wrapperProps });
+  expect(screen.getByText("hearth doctor")).toBeTruthy();
+  expect(screen.queryByText(/came from your server\. Only run it there/) !== null).toBe(isUsed);
+});
 
 test("rows with the same name are all shown", () => {
   // An hour comes twice when summer time ends.

@@ -54,6 +54,9 @@ test.each([
   ["sam@cupboard", "scp a.deb sam@cupboard:"],
   [" cupboard:2222 ", "scp -P 2222 a.deb cupboard:"],
   ["sam@[2001:db8::1]", "scp a.deb sam@[2001:db8::1]:"],
+  ["sam@cupboard; id", "scp a.deb USER@SERVER:"],
+  ["$(id)@cupboard:2222", "scp -P 2222 a.deb USER@SERVER:"],
+  ["-V", "scp a.deb USER@SERVER:"],
 ])("the package is copied to %j", (destination, command) => {
   expect(copyCommand("a.deb", destination)).toBe(command);
 });

@@ -9,6 +9,7 @@
   import { monthText } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import { reportCommand } from "../../model/charter";
   import { Query } from "../../model/query.svelte";
   import Budget from "./Budget.svelte";
   import OperatorTable from "./OperatorTable.svelte";
@@ -39,7 +40,7 @@
   });
 
   const reply = $derived(reportQuery.latest);
-  const exportCommand = $derived(`hearth report ${reply?.report.month ?? ""} --json`);
+  const exportCommand = $derived(reportCommand(reply?.report.month ?? ""));
 </script>
 
 <Card {quiet} title={t("monthlyReport.title")}>
@@ -68,10 +69,12 @@
           {t("monthlyReport.words", { words: reply.report.words.join(" ") })}
           {#if !reply.is_final}{t("monthlyReport.open")}{/if}
         </p>
-        <p class="small muted">
-          {t("monthlyReport.file")} <code>{exportCommand}</code>
-          <Copy text={exportCommand} what={t("monthlyReport.command")} />
-        </p>
+        {#if exportCommand !== null}
+          <p class="small muted">
+            {t("monthlyReport.file")} <code>{exportCommand}</code>
+            <Copy text={exportCommand} what={t("monthlyReport.command")} />
+          </p>
+        {/if}
       {/if}
       <OwnKnowledge {cluster} month={reply.report.month} />
     </div>

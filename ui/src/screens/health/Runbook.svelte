@@ -11,9 +11,9 @@
   import type { RunbookStep, StepAction, StepPlace } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Copy from "../../components/Copy.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import MessageToCopy from "../../components/MessageToCopy.svelte";
+  import NodeCommand from "../../components/NodeCommand.svelte";
   import { t } from "../../lib/messages";
   import { dutiesOf, href } from "../../lib/router";
   import { unreachable } from "../../lib/unreachable";
@@ -110,7 +110,7 @@
     {@const link = linkTo(action.place)}
     <a href={link.to}>{link.label}</a>
   {:else if action.kind === "run"}
-    <code>{action.command}</code><Copy text={action.command} what={t("updates.commandName")} />
+    <NodeCommand command={action.command} />
   {:else if action.kind === "copy"}
     <MessageToCopy text={action.text} />
   {:else}
@@ -150,8 +150,5 @@
     min-width: 0;
     margin-inline-start: calc(1.125rem + var(--space-2));
     font-weight: 400;
-  }
-  code {
-    overflow-wrap: anywhere;
   }
 </style>

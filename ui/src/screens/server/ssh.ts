@@ -28,8 +28,15 @@ export function classifyPrompt({ kind, text, has_known_origin: hasKnownOrigin }:
   return { kind: PASSWORD.test(text) ? "password" : "other", author: "ssh" };
 }
 
-/** The `scp` command that copies a file to the home directory at `[user@]host[:port]`. */
+/** A `[user@]host` that neither a shell nor `scp` can mistake for anything else. */
+const PLAIN_LOGIN = /^(?:[\w.][\w.-]*@)?(?:[\w.][\w.-]*|\[[\da-f:.]+\])$/i;
+
+/**
+ * The `scp` command that copies a file to the home directory at `[user@]host[:port]`. A login that isn't plain is
+ * replaced with a placeholder.
+ */
 export function copyCommand(file: string, destination: string): string {
-  const [, login = "", port] = /^(.*?)(?::(\d+))?$/.exec(destination.trim()) ?? [];
+  const [, typed = "", port] = /^(.*?)(?::(\d+))?$/.exec(destination.trim()) ?? [];
+  const login = PLAIN_LOGIN.test(typed) ? typed : "USER@SERVER";
   return port === undefined ? `scp ${file} ${login}:` : `scp -P ${port} ${file} ${login}:`;
 }

@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { ReleaseView } from "$api";
 
-  import Copy from "../../components/Copy.svelte";
+  import NodeCommand from "../../components/NodeCommand.svelte";
   import Tag from "../../components/Tag.svelte";
   import { t } from "../../lib/messages";
 
@@ -27,7 +27,7 @@
   </ul>
   {#if !installed && installation.kind === "command"}
     <p>{t("updates.command")}</p>
-    <p><code>{installation.command}</code><Copy text={installation.command} what={t("updates.commandName")} /></p>
+    <NodeCommand command={installation.command} />
   {:else if !installed && installation.kind === "by_hand"}
     <p>{t("updates.byHand")}</p>
   {/if}
@@ -37,8 +37,5 @@
   section {
     display: grid;
     gap: var(--space-2);
-  }
-  code {
-    overflow-wrap: anywhere;
   }
 </style>
