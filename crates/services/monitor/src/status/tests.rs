@@ -490,7 +490,6 @@ async fn slow_start_has_an_alert_unless_the_owner_has_set_no_beacon_node() {
     }
 }
 
-// Shows: names-as-text
 #[tokio::test]
 async fn last_event_of_a_cluster_that_closes_raises_its_alert() {
     let mut node = TestNode::new(None, vec![beacon("http://one")]);
@@ -503,6 +502,7 @@ async fn last_event_of_a_cluster_that_closes_raises_its_alert() {
     assert!(alerts.iter().any(|alert| alert.title.contains("perator 3")), "{alerts:?}");
 }
 
+// Shows: names-as-text
 #[tokio::test]
 async fn alerts_contain_no_control_characters_from_names() {
     let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1")]);
