@@ -193,7 +193,8 @@ pub(crate) fn print_json(answer: &impl serde::Serialize) {
 }
 
 /// Runs a suggested command in a real shell, and returns the arguments that `hearth` would receive.
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 pub(crate) fn paste_into_shell(command: &str) -> Vec<String> {
     let script = format!("hearth() {{ printf '%s\\n' \"$@\"; }}\n{command}");
     let shell = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
