@@ -355,6 +355,7 @@ fn between_nodes(recorded: &All, all: &mut All) {
         chain: None,
         peer_addresses: BTreeMap::new(),
         latest_fork: 0,
+        reads_short_blocks: false,
         idle: None,
     };
     assert_eq!(PeerInfo::decode(&info.encode()), Ok(info.clone()));

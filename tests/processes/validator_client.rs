@@ -12,7 +12,7 @@ use hearth_testkit::LATE;
 use hearth_tests::signing_client::{ValidatorClient, get, post, take_shares};
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, TIMEOUT, TestCluster, create_cluster, duties_signed_by,
-    free_ports, hearth,
+    events, free_ports, hearth,
 };
 use hearth_types::{
     AttestationData, ForkName, ProposerPreferences, ValidatorIndex, ValidatorPubkey,
@@ -61,9 +61,20 @@ async fn sign_every_kind_of_duty(fork: ForkName) {
     }
     let deadline = Instant::now() + TIMEOUT;
     let mut refusals = Vec::new();
+
+    // On Gloas, the client must also sign an envelope that only operator 3 holds. Its node only
+    // gets that if the cluster needs its signature.
+    let mut has_signed_envelope_of_peer = fork != ForkName::Gloas;
+    if fork == ForkName::Gloas {
+        cluster.node(2).wait_for("connected");
+        cluster.stop(&[2]);
+    }
     loop {
         let signed = duties_signed_by(1, &cluster.log(3));
-        if signed.iter().eq(&all) {
+        has_signed_envelope_of_peer |= events(&cluster.log(3), "submitted")
+            .iter()
+            .any(|event| event["duty"]["kind"] == "payload");
+        if signed.iter().eq(&all) && has_signed_envelope_of_peer {
             break;
         }
         assert!(

@@ -10,6 +10,7 @@ mod combined_faults;
 mod drills;
 mod explained;
 mod false_proposals;
+mod full_blocks;
 mod lost_history;
 mod real_clients;
 mod status;

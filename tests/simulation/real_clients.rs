@@ -9,10 +9,16 @@ use hearth_beacon::{
     AttestationQuery, BeaconNodes, BlockReadRequest, SearchDepth, Timeouts, connect,
 };
 use hearth_crypto::SecretKey;
+use hearth_duties::{
+    BeaconFailure, BeaconRequest, BeaconResponse, RequestWithDeadline, SignedDuty,
+};
 use hearth_sim::chain::Chain;
-use hearth_sim::http::{Behavior, Server, SharedChain};
+use hearth_sim::http::{Behavior, Server, SharedChain, now};
 use hearth_tests::new_chain_on;
-use hearth_types::{Activity, Epoch, ForkName, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{
+    Activity, BlockSizes, Duty, DutyKind, Epoch, ForkName, NonSlashableMessage, Slot, UnixMillis,
+    ValidatorIndex,
+};
 
 /// Third slot of epoch 10.
 const NOW: Slot = Slot::new(42);
@@ -98,4 +104,106 @@ async fn old_state_that_a_beacon_node_lacks_is_requested_three_times() {
     }
     assert!(nodes.committees(CHECKPOINT.saturating_sub(1)).await.is_err());
     assert_eq!(server.refused().len(), 4, "after an outage");
+}
+
+/// The slot of the proposal in the following tests.
+const PROPOSAL: Slot = Slot::new(1);
+/// With such long slots, an import takes a second, and the payload is due after 20.
+const LONG_SLOT_MS: u64 = 40_000;
+
+/// A signed payload, and beacon nodes that are importing another operator's copy of its block.
+struct Race {
+    chain: SharedChain,
+    servers: Vec<Server>,
+    nodes: BeaconNodes,
+    payload: SignedDuty,
+}
+
+impl Race {
+    async fn start(clients: &[&[Behavior]]) -> Self {
+        let key = SecretKey::from_bytes(&[1; 32]).unwrap();
+        let mut spec = new_chain_on(ForkName::Gloas, LONG_SLOT_MS, 4);
+        spec.genesis_time = spec.genesis_time.saturating_sub(LONG_SLOT_MS);
+        let mut chain = Chain::new(spec, vec![key.public_key()])
+            .with_blocks_every(1)
+            .with_block_sizes(BlockSizes { blobs: 1, ..BlockSizes::default() });
+        chain.advance(PROPOSAL);
+        let spec = chain.spec().clone();
+        let chain = SharedChain::new(chain);
+
+        let mut servers = Vec::new();
+        for behaviors in clients {
+            servers.push(Server::start_like(chain.clone(), behaviors).await.unwrap());
+        }
+        let urls = Vec::from_iter(servers.iter().map(|server| server.url().parse().unwrap()));
+        let (nodes, _) = connect(&urls, Timeouts::default(), |_| {}).await.unwrap();
+        nodes.check().await;
+
+        let sign = |message: NonSlashableMessage| {
+            key.sign(&message.signing_root(&spec).unwrap()).to_bytes()
+        };
+        let reveal = sign(NonSlashableMessage::Randao { epoch: Epoch::new(0) });
+        let builder = servers.first().unwrap().id();
+        let block = chain.lock().produce(builder, PROPOSAL, Slot::new(0), &reveal, false).unwrap();
+        let root = block.payload.unwrap().root;
+        let payload_signature = sign(NonSlashableMessage::Payload { slot: PROPOSAL, root });
+        let block_signature = key.sign(&block.header.signing_root(&spec).unwrap()).to_bytes();
+
+        chain.lock().publish_block(&block, &block_signature, now()).unwrap();
+        let payload = SignedDuty::Payload(Arc::new(block), payload_signature);
+        Self { chain, servers, nodes, payload }
+    }
+
+    /// Submits the payload while Hearth's clock shows `now`.
+    async fn submit(&self, now: UnixMillis) -> Result<(), BeaconFailure> {
+        let duty = Duty { slot: PROPOSAL, kind: DutyKind::Payload };
+        let query = BeaconRequest::Submit { duty, finished: self.payload.clone() };
+        let request = RequestWithDeadline { query, until: now.saturating_add(LONG_SLOT_MS) };
+        match self.nodes.answer(request, now).await {
+            BeaconResponse::Submitted { outcome, .. } => outcome,
+            other => unreachable!("{other:?}"),
+        }
+    }
+
+    fn is_paid(&self) -> bool {
+        self.chain.lock().paid_in(PROPOSAL).is_some()
+    }
+}
+
+// Shows: payload-after-import
+#[tokio::test]
+async fn payload_waits_until_the_beacon_node_has_imported_its_block() {
+    let check = async |client: &[Behavior]| {
+        let race = Race::start(&[client]).await;
+        assert_eq!(race.submit(now()).await, Ok(()), "{client:?}");
+        assert!(race.is_paid(), "{client:?}");
+        assert!(race.servers.iter().all(|server| server.refused().is_empty()), "{client:?}");
+    };
+    let prysm = [];
+    tokio::join!(check(&prysm), check(&Behavior::NIMBUS), check(&Behavior::TEKU));
+}
+
+// Shows: payload-after-import
+#[tokio::test]
+async fn payload_is_sent_again_if_the_header_appears_during_the_import() {
+    let race = Race::start(&[&[Behavior::HeaderDuringImport]]).await;
+    assert_eq!(race.submit(now()).await, Ok(()));
+    assert!(race.is_paid());
+}
+
+#[tokio::test]
+async fn payload_is_sent_before_its_deadline_if_the_header_never_appears() {
+    let race = Race::start(&[&[Behavior::NoHeaderOfNewBlock]]).await;
+    // Moving Hearth's clock forward shortens the wait to a second.
+    let last_second = race.chain.lock().spec().publish_payload_by(PROPOSAL).saturating_sub(1_000);
+    assert_eq!(race.submit(last_second).await, Ok(()));
+    assert!(race.is_paid());
+}
+
+#[tokio::test]
+async fn beacon_node_that_never_imports_the_block_does_not_hold_up_another() {
+    let race = Race::start(&[&[], &Behavior::TEKU]).await;
+    race.servers.first().unwrap().stall(true);
+    assert_eq!(race.submit(now()).await, Ok(()));
+    assert!(race.is_paid());
 }

@@ -30,8 +30,13 @@ pub struct Proxy {
 impl Proxy {
     /// Starts an open proxy to the server at `url`.
     pub async fn start(url: &str) -> Self {
+        Self::start_at("127.0.0.1", url).await
+    }
+
+    /// Like [`Self::start`], on another address of this network namespace.
+    pub async fn start_at(host: &str, url: &str) -> Self {
         let to = url.trim_start_matches("http://").to_owned();
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
+        let listener = TcpListener::bind((host, 0)).await.expect("a port is free");
         let url = format!("http://{}", listener.local_addr().expect("a listener has an address"));
         let (mode, watched) = watch::channel(ProxyMode::Open);
         let listening = tokio::spawn(async move {

@@ -1,5 +1,5 @@
-//! Stalled beacon nodes, reorgs and requests of the withdrawal address, next to real nodes on the
-//! simulated chain.
+//! Stalled beacon nodes, lost payloads, reorgs and requests of the withdrawal address, next to real
+//! nodes on the simulated chain.
 
 #![allow(clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
@@ -26,9 +26,15 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
     cluster
         .until("all sign", |cluster| cluster.ask(4, &["status"]).contains("oldest first: ooo"))
         .await;
+
+    // Operator 4 leads slots 5, 9, 13 and so on. If its beacon node stalls just before one of them,
+    // it still builds a good block, but can't publish the payload (ADR 60).
+    cluster.until("operator 4 has just led", |cluster| cluster.head().get() % 4 == 2).await;
     own.stall(true);
     let from = cluster.head().next();
-    for slot in (from.get()..from.get() + 8).map(Slot::new) {
+    let lost = from.saturating_add(8);
+    cluster.chain.lock().lose_payload(lost);
+    for slot in (from.get()..lost.get()).map(Slot::new) {
         cluster.until("the next block", |cluster| cluster.head() > slot.next()).await;
         let chain = cluster.chain.lock();
         assert!(chain.paid_in(slot).is_some(), "{LATE} block {slot}: {}", cluster.log(1));
@@ -40,6 +46,17 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
         cluster.ask(4, &["status"])
     );
     assert!(!cluster.log(1).contains("rejected message"), "an honest operator is blamed");
+
+    // A beacon node accepts the next payload, so only the chain shows that it's lost.
+    let alert = format!("The block in slot {lost} is on the chain");
+    cluster
+        .until("the alert about the lost payload", |cluster| {
+            (1..=3).all(|number| cluster.ask(number, &["alerts"]).contains(&alert))
+        })
+        .await;
+    let duties = cluster.ask(1, &["duties"]);
+    assert!(duties.contains("PAYLOAD LOST") && duties.contains("fees paid to 0x"), "{duties}");
+    assert!(!cluster.log(1).contains("wrong fee recipient"), "{}", cluster.log(1));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -250,6 +250,7 @@ impl Recorder {
             chain: None,
             peer_addresses: BTreeMap::new(),
             latest_fork: 0,
+            reads_short_blocks: false,
             idle: None,
         };
         info.encode()

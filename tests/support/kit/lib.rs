@@ -21,6 +21,7 @@ pub mod network;
 pub mod search;
 mod seed_split;
 mod seeds;
+mod uplink;
 mod vectors;
 
 use std::ffi::OsStr;
@@ -45,6 +46,7 @@ pub use faults::TEST_FAULTS;
 pub use home::enter_temporary_home;
 pub use marks::{LATE, NEVER_REPEAT};
 pub use seeds::seeds;
+pub use uplink::Uplink;
 pub use vectors::{own_vectors, vector, vector_json, vectors};
 
 /// [`LATE`] if a timeout has caused the failure, for assertions that also fail for other reasons.

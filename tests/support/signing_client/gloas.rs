@@ -1,8 +1,8 @@
 //! Duties of a validator client that Gloas adds or changes.
 
 use hearth_types::{
-    ForkName, NonSlashableMessage, PayloadAttestationMessage, Proposal, ProposerPreferences, Slot,
-    ValidatorIndex,
+    EnvelopeForm, ForkName, NonSlashableMessage, PayloadAttestationMessage, Proposal,
+    ProposerPreferences, Slot, ValidatorIndex,
 };
 use serde_json::json;
 
@@ -33,13 +33,24 @@ impl ValidatorClient {
             "POST /eth/v4/validator/blocks/{slot}?randao_reveal={randao}&include_payload=true"
         );
         let bytes = send(&request, &[]).await?;
-        let mut block = Proposal::read(&self.spec, ForkName::Gloas, false, bytes.into())
-            .map_err(|error| error.to_string())?;
+        let read = |blinded, bytes: &[u8]| {
+            Proposal::read(&self.spec, ForkName::Gloas, blinded, bytes.into())
+                .map_err(|error| error.to_string())
+        };
+        let mut block = read(false, &bytes).or_else(|_| read(true, &bytes))?;
         send("POST /eth/v2/beacon/blocks", &block.published(&self.sign_block(&block))).await?;
+
+        if block.lacks_payload {
+            let root = block.header.root();
+            let request =
+                format!("GET /eth/v1/validator/execution_payload_envelopes/{slot}/{root}");
+            let envelope = send(&request, &[]).await?;
+            block = read(false, &Proposal::with_payload(&block.bytes, &envelope))?;
+        }
 
         // The node has the blobs, so the envelope goes without them.
         let payload = block.payload.as_mut().ok_or("the block has no envelope")?;
-        payload.has_blobs = false;
+        payload.form = EnvelopeForm::WithoutBlobs;
         let signature =
             self.sign(proposer, NonSlashableMessage::Payload { slot, root: payload.root });
         let envelope = block.signed_payload(&signature).ok_or("the block has no envelope")?;

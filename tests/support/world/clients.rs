@@ -127,7 +127,6 @@ pub fn syncing_response(query: BeaconRequest) -> BeaconResponse {
         BeaconRequest::AttestationData { slot } => {
             BeaconResponse::AttestationData { slot, data: Err(syncing) }
         }
-        BeaconRequest::PayloadRecipient { .. } => BeaconResponse::PayloadRecipient(Err(syncing)),
         BeaconRequest::HeadRoot { slot } => BeaconResponse::HeadRoot { slot, root: Err(syncing) },
         BeaconRequest::Block { slot, .. } => BeaconResponse::Block { slot, proposal: Err(syncing) },
         BeaconRequest::Aggregates { data, .. } => {

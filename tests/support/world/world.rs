@@ -28,10 +28,11 @@ use drills::Drills;
 use faults::Faults;
 pub use faults::{Behaviour, Disturbance};
 use hearth_crypto::SlotOutcome;
-use hearth_duties::{Alarm, Combination, DutyEvent, Input, Output, SignReply};
+use hearth_duties::{Alarm, BeaconRequest, Combination, DutyEvent, Input, Output, SignReply};
 use hearth_obol::wire::DutyGater;
 use hearth_obol_node::signing_gate::GATE_POLL_INTERVAL_MS;
 use hearth_sim::chain::Chain;
+use hearth_testkit::Uplink;
 use hearth_types::{
     ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
@@ -75,6 +76,8 @@ type ProgramIndex = usize;
 enum ProgramEvent {
     /// Input for the instance with this number. Later instances ignore it.
     Input { instance: u32, input: Input },
+    /// The instance with this number tries again to send a payload that waits for its block.
+    HeldRequest { instance: u32, query: BeaconRequest },
     /// Alarm at the time for which the program has set it.
     Alarm { instance: u32, at: UnixMillis, alarm: Alarm },
     /// Message from another operator.
@@ -169,6 +172,8 @@ pub struct World {
     reports: Vec<(OperatorIndex, DutyEvent)>,
     drills: Drills,
     traffic: Traffic,
+    /// Each program's connection. Empty if the upload isn't limited.
+    uplinks: Vec<Uplink>,
 }
 
 /// Messages between all operators, without the overhead of the network. That is some 60 bytes per
@@ -253,6 +258,11 @@ impl World {
         self.traffic
     }
 
+    /// The bytes that each operator has sent so far. Empty if the upload isn't limited.
+    pub fn uploaded(&self) -> Vec<u64> {
+        self.uplinks.iter().map(Uplink::sent_bytes).collect()
+    }
+
     fn slot_start(&self, slot: u64) -> UnixMillis {
         self.chain.spec().slot_start(Slot::new(slot))
     }
@@ -308,6 +318,12 @@ impl World {
             ProgramEvent::Drill => self.drills.begin(program, member, now),
             ProgramEvent::Start => return self.start(program),
             ProgramEvent::Input { instance, input } => member.step(now, instance, input),
+            ProgramEvent::HeldRequest { instance, query } => {
+                if member.instance() == instance {
+                    self.send_beacon_request(program, instance, query);
+                }
+                return;
+            }
             ProgramEvent::Alarm { instance, alarm, .. } => {
                 member.step(now, instance, Input::Alarm(alarm))
             }
@@ -458,10 +474,7 @@ impl World {
                     self.schedule(rings, program, ProgramEvent::Alarm { instance, at, alarm });
                 }
                 Output::SendBeaconRequest(question) => {
-                    let (response, delay_ms) = self.answer(program, question.query);
-                    let at = self.later(BEACON_NODE_MS).saturating_add(delay_ms);
-                    let input = Input::BeaconResponse(response);
-                    self.schedule(at, program, ProgramEvent::Input { instance, input });
+                    self.send_beacon_request(program, instance, question.query);
                 }
                 Output::Sign(request) => {
                     let at = self.later(SIGNING_MS);
@@ -532,8 +545,10 @@ impl World {
                     let Some(member) = self.members.get_mut(program) else { continue };
                     member.keep(now, &seen);
                 }
-                // No validator exits here, and no fee recipient changes.
+                // No validator exits here, no fee recipient changes, and nobody signs with a
+                // validator client.
                 Output::StoreExits(..)
+                | Output::SendEnvelope(..)
                 | Output::StoreRegistrations(_)
                 | Output::ShowFeeRecipients(_) => {}
                 Output::Report(report) => {
@@ -564,6 +579,7 @@ impl World {
             .filter(|program| self.members.get(*program).is_some_and(|member| member.me() == to))
             .collect();
         for program in programs {
+            let after_ms = after_ms + self.upload_ms(from, program, frame);
             let route = (number_of(from), number_of(program));
             for delay in self.faults.travel(self.now, route, GOOD_NETWORK_MS, &mut self.rng) {
                 let at = self.now.saturating_add(delay + after_ms);
@@ -574,6 +590,17 @@ impl World {
                 );
             }
         }
+    }
+
+    /// Queues a frame on the sender's connection, and returns how long it takes until it has left.
+    /// Nothing is uploaded to a program that isn't running.
+    fn upload_ms(&mut self, from: ProgramIndex, to: ProgramIndex, frame: &Frame) -> u64 {
+        let (Frame::Consensus(bytes) | Frame::Partials(bytes)) = frame else { return 0 };
+        let Some(uplink) = self.uplinks.get_mut(from) else { return 0 };
+        if !self.members.get(to).is_some_and(Member::is_running) {
+            return 0;
+        }
+        uplink.send(self.now.get(), bytes.len()) - self.now.get()
     }
 }
 

@@ -2,21 +2,24 @@
 //
 // A duty can cover several validators, and a "position" is an index into `duty.validators`. `on_chain.delays` has the
 // inclusion delay at each position, or `null` if no block includes it. `on_chain.settled` means that these results are
-// final.
+// final. From the Gloas fork on, `on_chain.payload` says what became of a block's execution payload.
 
-import type { DutyMark, DutyRecord, Mark } from "$api";
+import type { DutyMark, DutyRecord, Mark, PayloadOnChain } from "$api";
 
 /**
  * Whether the duty was done for the validator at this position, or `null` if that isn't known yet. The chain's result
  * wins once there is one. This must match `DutyRecord::was_done` in hearth-api.
  */
-export function wasDone({ kind, outcome, on_chain }: DutyRecord, position: number): boolean | null {
+export function wasDone({ outcome, on_chain }: DutyRecord, position: number): boolean | null {
   if (outcome.kind === "waiting") return null;
 
-  // If only this node's submission failed, the other operators have probably submitted the same signature, so the
-  // result is still open. A payload counts as missed, because looking at the chain wouldn't reveal its loss.
-  const onlySubmitFailed = outcome.kind === "missed" && outcome.stage === "submit" && kind !== "payload";
+  // If only this node's submission failed, the duty may have reached the chain anyway.
+  const onlySubmitFailed = outcome.kind === "missed" && outcome.stage === "submit";
   const localResult = onlySubmitFailed ? null : outcome.kind === "sent";
+
+  // A block isn't a success without its self-built payload, but it shows that a local failure wasn't the end of it.
+  const payload = on_chain?.payload;
+  if (payload?.included === null && !payload.from_builder) return localResult === true ? true : null;
 
   const delay = on_chain?.delays[position];
   if (on_chain === null || delay === undefined) return localResult;
@@ -64,6 +67,20 @@ export function chainVerdict(duty: DutyRecord): ChainVerdict {
   if (found.length === 0) return { kind: settled ? "absent" : "awaited" };
   if (found.length < delays.length) return { kind: "partly", found: found.length, all: delays.length, settled };
   return { kind: "included", delay, best: best ?? delay, late: delay > (best ?? delay) };
+}
+
+/** What became of the execution payload of a block that is on the chain. Only a lost one is a missed duty. */
+export type PayloadVerdict = "awaited" | "included" | "lost" | "withheld";
+
+export function payloadVerdict({ included, from_builder }: PayloadOnChain): PayloadVerdict {
+  if (included === null) return "awaited";
+  if (included) return "included";
+  return from_builder ? "withheld" : "lost";
+}
+
+/** Whether the block is on the chain, but the payload that the operators built for it isn't. */
+export function hasLostPayload({ on_chain }: DutyRecord): boolean {
+  return on_chain?.payload !== undefined && payloadVerdict(on_chain.payload) === "lost";
 }
 
 /** Returns a string that changes whenever one of the latest duties gets a new result, for detecting changes. */

@@ -174,6 +174,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "on_battery":
     case "left_out":
     case "new_rules":
+    case "large_blocks_at_risk":
     case "no_builders":
     case "fork_missing":
     case "operators_lack_fork":

@@ -6,7 +6,7 @@ import { difference } from "../../src/backend/fake/difference";
 import { HOODI, World } from "../../src/backend/fake/world";
 import { dutiesOf, href, parseRoute } from "../../src/lib/router";
 import { applyUpdate } from "../../src/model/apply";
-import { chainVerdict, markOf, worstDelay, type ChainVerdict } from "../../src/model/chain";
+import { chainVerdict, hasLostPayload, markOf, worstDelay, type ChainVerdict } from "../../src/model/chain";
 import { percent, permille, slots } from "../../src/model/chart";
 import { dutiesCsv } from "../../src/model/csv";
 import { applyEvent, isStale, noConnection, shownHealth } from "../../src/model/connection";
@@ -176,6 +176,19 @@ describe("the result of a duty", () => {
   ])("follows the chain once that is settled: %s", (_, change, mark, kind) => {
     const duty = { ...base, ...change };
     expect([markOf(duty), chainVerdict(duty).kind]).toEqual([mark, kind]);
+  });
+
+  test.each<[string, Partial<DutyRecord>, boolean, boolean | null, Mark]>([
+    ["unknown", {}, false, null, "done"],
+    ["unknown after a failure on this node", failed, false, null, "waiting"],
+    ["included", failed, false, true, "done"],
+    ["lost", {}, false, false, "missed"],
+    ["withheld by a builder", {}, true, false, "done"],
+  ])("depends on a self-built payload: %s", (name, change, from_builder, included, mark) => {
+    const { on_chain } = chain([name === "lost" ? null : 0], 0, included !== null);
+    const payload = { from_builder, included, fee_recipient: null };
+    const duty = { ...base, validators: ["7"], ...change, on_chain: { ...on_chain, payload } };
+    expect([markOf(duty), hasLostPayload(duty)]).toEqual([mark, name === "lost"]);
   });
 
   test("is separate for each validator", () => {

@@ -14,8 +14,8 @@ use crate::equivocation::{Equivocation, EquivocationDetector};
 use crate::values::Values;
 use crate::{ConsensusDraft, ConsensusMessage, Digest, Proof, Value};
 
-/// The maximum number of messages stored from one peer for a duty that hasn't begun. An honest peer
-/// sends a few each round.
+/// The maximum number of messages from one peer that wait for their duty to begin, or for their
+/// value to arrive. An honest peer sends a few each round.
 const MAX_EARLY_PER_PEER: usize = 24;
 
 /// By this round, every operator that is taking part has had a whole round in which to send a
@@ -77,8 +77,7 @@ impl EarlyConsensus {
 
     /// Stores a message that `via` delivered. Drops it if the peer's limit is reached.
     pub fn store(&mut self, via: OperatorIndex, mut message: ConsensusMessage) {
-        let stored_count = self.messages.iter().filter(|(sender, _)| *sender == via).count();
-        if stored_count >= MAX_EARLY_PER_PEER {
+        if count_from(&self.messages, via) >= MAX_EARLY_PER_PEER {
             return;
         }
 
@@ -95,6 +94,9 @@ pub struct Agreement {
     duty: Duty,
     instance: Qbft<Digest, Proof>,
     values: Values,
+    /// Votes that name a value that we don't have yet, each with the peer that delivered it. A vote
+    /// that doesn't repeat its block can overtake the leader's proposal.
+    awaiting_value: Vec<(OperatorIndex, Message<Digest, Proof>)>,
     detector: EquivocationDetector,
     /// The other operators that haven't sent any message in this instance.
     unheard: BTreeSet<OperatorIndex>,
@@ -117,6 +119,7 @@ impl Agreement {
             duty,
             instance: Qbft::new(config),
             values,
+            awaiting_value: Vec::new(),
             detector: EquivocationDetector::default(),
             unheard,
             has_activity: false,
@@ -135,11 +138,13 @@ impl Agreement {
         let digest = value.digest;
         self.values.insert_own(value);
         self.has_activity = true;
-        self.step(Input::Propose(digest))
+        let mut steps = self.step(Input::Propose(digest));
+        steps.extend(self.release_votes());
+        steps
     }
 
-    /// Handles a verified message that the peer `via` delivered. The message is dropped if a value
-    /// that it refers to is missing or can't be stored, unless the instance has already decided.
+    /// Handles a verified message that the peer `via` delivered. Until the instance has decided, a
+    /// message waits if one of its values is missing, and is dropped if one can't be stored.
     pub fn receive(&mut self, via: OperatorIndex, received: ConsensusMessage) -> Vec<Step> {
         let ConsensusMessage { message, values, .. } = received;
         if self.unheard.remove(&message.signed.vote.from) {
@@ -151,10 +156,32 @@ impl Agreement {
             steps.push(Step::ReportEquivocation(operator, proof));
         }
 
-        let is_usable =
-            self.is_decided() || (self.values.admit(via, values) && self.has_values_for(&message));
-        if is_usable {
+        if self.is_decided() {
             steps.extend(self.step(Input::Received(message)));
+            return steps;
+        }
+        if !self.values.admit(via, values) {
+            return steps;
+        }
+
+        if self.has_values_for(&message) {
+            steps.extend(self.step(Input::Received(message)));
+            steps.extend(self.release_votes());
+        } else if count_from(&self.awaiting_value, via) < MAX_EARLY_PER_PEER {
+            self.awaiting_value.push((via, message));
+        }
+        steps
+    }
+
+    /// Feeds the votes whose values have arrived to QBFT.
+    fn release_votes(&mut self) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for (via, message) in std::mem::take(&mut self.awaiting_value) {
+            if self.has_values_for(&message) {
+                steps.extend(self.step(Input::Received(message)));
+            } else {
+                self.awaiting_value.push((via, message));
+            }
         }
         steps
     }
@@ -246,6 +273,11 @@ impl Agreement {
             }
         }
     }
+}
+
+/// The number of these messages that `via` delivered.
+fn count_from<T>(messages: &[(OperatorIndex, T)], via: OperatorIndex) -> usize {
+    messages.iter().filter(|(sender, _)| *sender == via).count()
 }
 
 /// All digests in these votes.

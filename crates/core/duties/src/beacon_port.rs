@@ -68,11 +68,6 @@ pub enum BeaconRequest {
         /// The slot.
         slot: Slot,
     },
-    /// Fee recipient of the payload that was published in a slot. From Gloas on.
-    PayloadRecipient {
-        /// The slot.
-        slot: Slot,
-    },
     /// Head of the chain, for sync committee messages of a slot.
     HeadRoot {
         /// The slot.
@@ -297,8 +292,6 @@ pub enum BeaconResponse {
         /// Data that the beacon node would attest to.
         data: Result<AttestationData, BeaconFailure>,
     },
-    /// To [`BeaconRequest::PayloadRecipient`]. `None`: the slot has no payload.
-    PayloadRecipient(Result<Option<ExecutionAddress>, BeaconFailure>),
     /// To [`BeaconRequest::HeadRoot`].
     HeadRoot {
         /// The requested slot.

@@ -8,13 +8,13 @@
 //! messages that slashing protection allows are requested. If a message needs no consensus, its
 //! signature may arrive before the request, and is then stored until the request comes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_crypto::{PublicKey, Signature};
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, NonSlashableMessage, SignatureBytes, SigningRoot, Slot,
-    ValidatorIndex, ValidatorPubkey,
+    ChainSpec, Duty, DutyKind, ExecutionPayloadEnvelope, NonSlashableMessage, OperatorIndex,
+    Proposal, SignatureBytes, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey,
 };
 
 use crate::{DutyMessage, NoSignature, sign};
@@ -214,6 +214,18 @@ pub enum OfferOutcome {
     NotRequested,
 }
 
+/// The whole envelope of a decided block, which a validator client needs in order to sign it.
+#[derive(Debug)]
+enum ClientEnvelope {
+    /// Another operator holds it.
+    Awaited {
+        summary: ExecutionPayloadEnvelope,
+        /// The peers that have sent a wrong envelope. Each gets one try, because hashing is slow.
+        failed_peers: BTreeSet<OperatorIndex>,
+    },
+    Known(Arc<[u8]>),
+}
+
 /// Pending signatures of one cluster's validator client.
 #[derive(Debug, Default)]
 pub struct ClientWork {
@@ -223,6 +235,7 @@ pub struct ClientWork {
     early_signatures: BTreeMap<DutyPart, ClientSignature>,
     /// Combined signatures that the validator client needs for its next duties.
     group_signatures: BTreeMap<DutyPart, SignatureBytes>,
+    envelopes: BTreeMap<Slot, ClientEnvelope>,
     shares: OwnShares,
 }
 
@@ -308,6 +321,42 @@ impl ClientWork {
         self.group_signatures.get(part).copied()
     }
 
+    /// Stores the envelope of a decided block. If the block only has its short form, the whole one
+    /// has to come from [`Self::offer_envelope`].
+    pub fn expect_envelope(&mut self, block: &Proposal) {
+        let Some(summary) = block.payload else { return };
+        let envelope = match block.block_and_envelope() {
+            (_, Some(whole)) => ClientEnvelope::Known(whole.into()),
+            (_, None) => ClientEnvelope::Awaited { summary, failed_peers: BTreeSet::new() },
+        };
+        self.envelopes.insert(block.header.slot, envelope);
+    }
+
+    /// Stores an envelope from a peer, if it's the one that we're waiting for.
+    pub fn offer_envelope(
+        &mut self,
+        spec: &ChainSpec,
+        from: OperatorIndex,
+        slot: Slot,
+        bytes: Vec<u8>,
+    ) {
+        let Some(envelope) = self.envelopes.get_mut(&slot) else { return };
+        let ClientEnvelope::Awaited { summary, failed_peers } = envelope else { return };
+        if !failed_peers.contains(&from) && summary.matches(&spec.preset, &bytes) {
+            *envelope = ClientEnvelope::Known(bytes.into());
+        } else {
+            failed_peers.insert(from);
+        }
+    }
+
+    /// The whole envelope of a slot's decided block in SSZ, once we have it.
+    pub fn envelope(&self, slot: Slot) -> Option<Arc<[u8]>> {
+        match self.envelopes.get(&slot)? {
+            ClientEnvelope::Known(bytes) => Some(Arc::clone(bytes)),
+            ClientEnvelope::Awaited { .. } => None,
+        }
+    }
+
     /// Removes everything that belongs to slots before this one.
     pub fn forget_before(&mut self, slot: Slot) {
         // `Proposer` is the duty kind that sorts first, so this is the slot's lowest key.
@@ -315,5 +364,6 @@ impl ClientWork {
         self.signature_requests = self.signature_requests.split_off(&first);
         self.early_signatures = self.early_signatures.split_off(&first);
         self.group_signatures = self.group_signatures.split_off(&first);
+        self.envelopes = self.envelopes.split_off(&slot);
     }
 }

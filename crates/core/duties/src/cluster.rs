@@ -23,7 +23,7 @@ use hearth_types::{
 
 /// How long after a fee recipient change other clients may still be unaware of it, in seconds.
 /// Charon asks Obol's API once a day, and operators copy its file by hand.
-const RECIPIENT_TRANSITION_S: u64 = 7 * 86_400;
+pub const RECIPIENT_TRANSITION_S: u64 = 7 * 86_400;
 
 /// A decision on the fee recipient. The greatest one by `Ord` counts, so operators that know the
 /// same decisions pay the same address, whichever order they learned of them in.
@@ -304,6 +304,15 @@ impl Cluster {
         self.validators
             .iter()
             .filter_map(|(key, validator)| Some((*key, validator.fee_recipient?)))
+            .collect()
+    }
+
+    /// The previous fee recipient of each validator whose change is still recent at Unix time
+    /// `at_s`.
+    pub fn former_fee_recipients(&self, at_s: u64) -> Vec<(ValidatorPubkey, ExecutionAddress)> {
+        self.validators
+            .iter()
+            .filter_map(|(key, validator)| Some((*key, validator.recent_previous_recipient(at_s)?)))
             .collect()
     }
 

@@ -74,7 +74,7 @@ pub use client::{
     ClientSignature, ClientSigned, ClientWork, DutyPart, OfferOutcome, OwnShares, SignatureRequest,
     is_partial_proof, is_valid_early_signature,
 };
-pub use cluster::{Cluster, ClusterValidator};
+pub use cluster::{Cluster, ClusterValidator, RECIPIENT_TRANSITION_S};
 pub use consensus_guard::{CheckedDraft, ConsensusGuard, SendDenied};
 pub use drill::{DRILL_MS, Drill, DrillEnd};
 pub use duty_event::{DutyEvent, ExitStage, Failure, Stage};

@@ -58,7 +58,7 @@ pub struct PeerSignature {
     pub signatures: Vec<(ValidatorPubkey, SignatureBytes)>,
 }
 
-/// A consensus message with verified signatures and every value that it refers to.
+/// A consensus message with verified signatures, and the values that came with it.
 #[derive(Clone, Debug)]
 pub struct ConsensusMessage {
     /// The instance it belongs to.
@@ -76,7 +76,7 @@ pub struct ConsensusDraft {
     pub duty: Duty,
     /// The unsigned message.
     pub draft: UnsignedMessage<Digest, Proof>,
-    /// Every value that it refers to.
+    /// The values that it refers to. A vote on a block may leave the block out.
     pub values: Vec<Value>,
 }
 

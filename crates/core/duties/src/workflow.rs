@@ -18,6 +18,7 @@ mod exits;
 mod freshness;
 mod gather;
 mod other_preferences;
+mod payload;
 mod payload_vote;
 mod preferences;
 mod proposal_check;
@@ -26,15 +27,17 @@ mod submit;
 mod sync_vote;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 
 use active_duty::ActiveDuty;
 use exits::Exits;
 use hearth_crypto::{SlotJob, SlotOutcome, Verified};
 use hearth_qbft::Round;
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, Root, ShareIndex,
+    ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, Proposal, Root, ShareIndex,
     SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorPubkey, ValidatorRegistration,
 };
+use payload::EnvelopeRequests;
 use preferences::ProposalPreferences;
 pub use preferences::ProposalTerms;
 use serde::Deserialize;
@@ -77,6 +80,13 @@ pub enum Input {
         from: OperatorIndex,
         /// The partial signatures.
         set: PartialSet,
+    },
+    /// A peer needs the whole envelope of a slot's decided block for its validator client.
+    EnvelopeRequested {
+        /// The peer.
+        from: OperatorIndex,
+        /// The slot.
+        slot: Slot,
     },
     /// The signer responded.
     Signed(SignReply),
@@ -146,6 +156,8 @@ pub enum Output {
     SendPartials(PartialSet),
     /// Send our partial signatures again, to one operator that may lack them.
     RepeatPartials(OperatorIndex, PartialSet),
+    /// Send the whole envelope of this block to an operator that has asked for it.
+    SendEnvelope(OperatorIndex, Arc<Proposal>),
     /// Request signatures from the signer.
     Sign(SignRequest),
     /// Ask the signer what it would refuse, without signing.
@@ -175,7 +187,7 @@ pub enum Alarm {
     Due(Duty),
     /// Time to ask the beacon node again, because it failed, disagreed with the leader or lacked a
     /// payload. For sync committee messages, it means that they should stop waiting for the slot's
-    /// attestation.
+    /// attestation. For a payload, it's time to serve the requests for its envelope.
     Recheck(Duty),
     /// A round of consensus ends.
     RoundEnd(Duty, Timer),
@@ -304,6 +316,10 @@ pub struct Workflow<D> {
     builders_have_support: bool,
     /// Whether some operators run other clients than Hearth.
     has_other_clients: bool,
+    /// The peers that can read the short form of a block.
+    short_form_readers: BTreeSet<OperatorIndex>,
+    /// The last slot in which each peer kept this operator from using the short form.
+    needed_whole_block: BTreeMap<OperatorIndex, Slot>,
     /// Epoch in which this operator started.
     started_in: Option<Epoch>,
     /// The epoch in which this node started, or in which the computer last woke from sleep.
@@ -331,6 +347,8 @@ struct Prerequisites {
     sync_message_heads: BTreeMap<Slot, Root>,
     /// Proposer preferences and requests to builders, from the Gloas fork on.
     preferences: BTreeMap<Slot, ProposalPreferences>,
+    /// The peers that have asked for a decided block's envelope.
+    envelope_requests: BTreeMap<Slot, EnvelopeRequests>,
 }
 
 impl Prerequisites {
@@ -340,6 +358,7 @@ impl Prerequisites {
         self.sync_aggregators = self.sync_aggregators.split_off(&slot);
         self.sync_message_heads = self.sync_message_heads.split_off(&slot);
         self.preferences = self.preferences.split_off(&slot);
+        self.envelope_requests = self.envelope_requests.split_off(&slot);
     }
 }
 
@@ -367,6 +386,8 @@ impl<D: DutyProtocol> Workflow<D> {
             disconnected_since: BTreeMap::new(),
             builders_have_support: true,
             has_other_clients: false,
+            short_form_readers: BTreeSet::new(),
+            needed_whole_block: BTreeMap::new(),
             started_in: None,
             awake_since: Epoch::default(),
             has_seen_selection: false,
@@ -522,6 +543,9 @@ impl<D: DutyProtocol> Workflow<D> {
             Input::Alarm(Alarm::Recheck(Duty { slot, kind: DutyKind::SyncMessage })) => {
                 self.sign_sync_messages(now, slot, &mut out)
             }
+            Input::Alarm(Alarm::Recheck(Duty { slot, kind: DutyKind::Payload })) => {
+                self.serve_envelope(now, slot, &mut out)
+            }
             Input::Alarm(Alarm::Recheck(duty)) => self.recheck(now, duty, &mut out),
             Input::Alarm(Alarm::RoundEnd(duty, timer)) => {
                 self.end_round(now, duty, timer, &mut out)
@@ -548,6 +572,9 @@ impl<D: DutyProtocol> Workflow<D> {
                 self.resend_signed_ahead(now, peer, &mut out);
             }
             Input::Disconnected(peer) => self.handle_disconnect(now, peer, &mut out),
+            Input::EnvelopeRequested { from, slot } => {
+                self.receive_envelope_request(now, from, slot, &mut out)
+            }
             Input::ExitRequested(validators) => self.request_exits(validators, &mut out),
             Input::FeeRecipientAgreed { fee_recipient, agreed_s } => {
                 if self.cluster.apply_fee_recipient_agreement(fee_recipient, agreed_s) {
@@ -590,6 +617,7 @@ impl<D: DutyProtocol> Workflow<D> {
             }
         }
 
+        self.omit_repeated_blocks(&mut out);
         self.drop_outputs_in_drill(&mut out);
         out
     }
@@ -747,7 +775,7 @@ impl<D: DutyProtocol> Workflow<D> {
             BeaconResponse::Submitted { duty, validators, outcome } => {
                 self.record_submission(now, duty, validators, outcome, out);
             }
-            BeaconResponse::Announced(Ok(())) | BeaconResponse::PayloadRecipient(_) => {}
+            BeaconResponse::Announced(Ok(())) => {}
             BeaconResponse::Validators(Err(failure)) => {
                 out.push(error_event("validators", failure))
             }

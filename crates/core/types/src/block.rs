@@ -9,6 +9,7 @@
 //! `produceBlockV3`, `produceBlockV4` and `publishBlockV2`.
 
 mod gloas;
+mod padding;
 mod without_payload;
 
 use std::sync::Arc;
@@ -75,6 +76,7 @@ impl BlockHeader {
 }
 
 pub(crate) use gloas::ATTESTATION as GLOAS_ATTESTATION;
+pub use padding::BlockSizes;
 
 /// An unsigned block from a beacon node, for the forks from Electra to Gloas.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -99,14 +101,63 @@ pub struct Proposal {
     pub bytes: Arc<[u8]>,
 }
 
+/// What the encoding of a [`Proposal`] contains.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum BlockForm {
+    /// The block with its payload, KZG proofs and blobs.
+    Full,
+    /// The block alone.
+    Blinded,
+    /// From Gloas on, the block with an [`EnvelopeForm::Short`] envelope, and no proofs or blobs.
+    Short,
+}
+
+impl BlockForm {
+    const fn from_blinded(blinded: bool) -> Self {
+        if blinded { Self::Blinded } else { Self::Full }
+    }
+}
+
 /// A summary of the execution payload envelope, the message that publishes a block's transactions
 /// from Gloas on. The envelope itself stays in [`Proposal::bytes`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ExecutionPayloadEnvelope {
     /// Hash-tree-root of the envelope.
     pub root: Root,
-    /// Whether its blobs are included. Otherwise only the beacon node that built it can publish it.
-    pub has_blobs: bool,
+    /// How much of it the proposal has.
+    pub form: EnvelopeForm,
+}
+
+/// How much of an envelope a proposal has. The envelope's root is the same in each form.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum EnvelopeForm {
+    /// The whole envelope and its blobs, which any beacon node can publish.
+    WithBlobs,
+    /// The whole envelope. Only the beacon node that built it has the blobs to publish it with.
+    WithoutBlobs,
+    /// The transactions, withdrawals, block access list and execution requests are replaced by
+    /// their roots. That's enough to check and sign the envelope, but not to publish it.
+    Short,
+}
+
+impl ExecutionPayloadEnvelope {
+    /// Whether its blobs are included.
+    pub fn has_blobs(&self) -> bool {
+        self.form == EnvelopeForm::WithBlobs
+    }
+
+    /// Whether `bytes` are the whole envelope that this summary describes.
+    pub fn matches(&self, preset: &Preset, bytes: &[u8]) -> bool {
+        let root = || {
+            let payload = gloas::ENVELOPE.part(preset, bytes, "payload")?;
+            check_transaction_count(
+                ForkName::Gloas,
+                payload.part(preset, "transactions")?.bytes(),
+            )?;
+            gloas::ENVELOPE.root(preset, bytes)
+        };
+        root() == Ok(self.root)
+    }
 }
 
 /// Signed envelope in the form that beacon nodes accept.
@@ -186,16 +237,35 @@ impl Proposal {
         blinded: bool,
         bytes: Arc<[u8]>,
     ) -> Result<Self, ShapeError> {
+        Self::read_form(spec, fork, BlockForm::from_blinded(blinded), bytes)
+    }
+
+    /// Like [`Self::read`], but also for the short form, which only operators exchange.
+    pub fn read_form(
+        spec: &ChainSpec,
+        fork: ForkName,
+        form: BlockForm,
+        bytes: Arc<[u8]>,
+    ) -> Result<Self, ShapeError> {
         let preset = &spec.preset;
         let is_gloas = fork >= ForkName::Gloas;
+        let blinded = form == BlockForm::Blinded;
+
+        let mut contents = &gloas::CONTENTS;
+        if form == BlockForm::Short {
+            contents = &gloas::SHORT_CONTENTS;
+            let is_empty =
+                |name| contents.part(preset, &bytes, name).map(|it| it.bytes().is_empty());
+            if !is_gloas || !is_empty("kzg_proofs")? || !is_empty("blobs")? {
+                return Err(ShapeError { what: "short block" });
+            }
+        }
 
         // A blinded block comes alone. A full one comes in a container with its proofs and blobs.
         let (shape, block) = match (is_gloas, blinded) {
             (false, false) => (&BLOCK, BLOCK_CONTENTS.part(preset, &bytes, "block")?.bytes()),
             (false, true) => (&BLINDED_BLOCK, &*bytes),
-            (true, false) => {
-                (&gloas::BLOCK, gloas::CONTENTS.part(preset, &bytes, "block")?.bytes())
-            }
+            (true, false) => (&gloas::BLOCK, contents.part(preset, &bytes, "block")?.bytes()),
             (true, true) => (&gloas::BLOCK, &*bytes),
         };
         let part = |name| shape.part(preset, block, name);
@@ -208,12 +278,11 @@ impl Proposal {
             (false, true) => (body.part(preset, "execution_payload_header")?, None),
             (true, true) => (gloas::bid_in(preset, body)?, None),
             (true, false) => {
-                let envelope =
-                    gloas::CONTENTS.part(preset, &bytes, "execution_payload_envelope")?;
+                let envelope = contents.part(preset, &bytes, "execution_payload_envelope")?;
                 (envelope.part(preset, "payload")?, Some(envelope))
             }
         };
-        if !blinded {
+        if form == BlockForm::Full {
             check_transaction_count(fork, execution.part(preset, "transactions")?.bytes())?;
         }
 
@@ -235,12 +304,13 @@ impl Proposal {
 
             let commitment_count =
                 bid.part(preset, "blob_kzg_commitments")?.bytes().len() / COMMITMENT_BYTES;
-            let blob_count =
-                gloas::CONTENTS.part(preset, &bytes, "blobs")?.bytes().len() / BLOB_BYTES;
-            payload = Some(ExecutionPayloadEnvelope {
-                root: envelope.root(preset)?,
-                has_blobs: blob_count == commitment_count,
-            });
+            let blob_count = contents.part(preset, &bytes, "blobs")?.bytes().len() / BLOB_BYTES;
+            let form = match form {
+                BlockForm::Short => EnvelopeForm::Short,
+                _ if blob_count == commitment_count => EnvelopeForm::WithBlobs,
+                _ => EnvelopeForm::WithoutBlobs,
+            };
+            payload = Some(ExecutionPayloadEnvelope { root: envelope.root(preset)?, form });
         }
 
         let lacks_payload =
@@ -253,11 +323,25 @@ impl Proposal {
         self.blinded && !self.lacks_payload
     }
 
-    /// Returns the SSZ of the block alone, and of its envelope if the proposer publishes one. This
+    /// What [`Self::bytes`] contains.
+    pub const fn form(&self) -> BlockForm {
+        match self.payload {
+            Some(ExecutionPayloadEnvelope { form: EnvelopeForm::Short, .. }) => BlockForm::Short,
+            _ => BlockForm::from_blinded(self.blinded),
+        }
+    }
+
+    /// Whether the proposal has an envelope that can be published.
+    pub fn has_whole_envelope(&self) -> bool {
+        self.payload.is_some_and(|payload| payload.form != EnvelopeForm::Short)
+    }
+
+    /// Returns the SSZ of the block alone, and of its whole envelope if the proposal has it. This
     /// is meant for Gloas and later. Before that, it returns all of [`Self::bytes`] and `None`.
     pub fn block_and_envelope(&self) -> (&[u8], Option<&[u8]>) {
         match self.gloas_parts() {
-            Some(parts) => (parts.block, Some(parts.envelope)),
+            Some(parts) if self.has_whole_envelope() => (parts.block, Some(parts.envelope)),
+            Some(parts) => (parts.block, None),
             None => (&self.bytes, None),
         }
     }
@@ -304,13 +388,17 @@ impl Proposal {
         }
     }
 
-    /// Encodes the signed envelope for beacon nodes. Returns `None` if the proposer has no envelope
-    /// to publish.
+    /// Encodes the signed envelope for beacon nodes. Returns `None` unless the proposal has the
+    /// whole envelope.
     pub fn signed_payload(
         &self,
         signature: &SignatureBytes,
     ) -> Option<SignedExecutionPayloadEnvelope> {
-        let ExecutionPayloadEnvelope { has_blobs: with_blobs, .. } = self.payload?;
+        let with_blobs = match self.payload?.form {
+            EnvelopeForm::WithBlobs => true,
+            EnvelopeForm::WithoutBlobs => false,
+            EnvelopeForm::Short => return None,
+        };
         let GloasParts { envelope, proofs, blobs, .. } = self.gloas_parts()?;
 
         let signed = encode_signed(signature, envelope);
@@ -348,6 +436,17 @@ impl Proposal {
         blinded: bool,
         bytes: &[u8],
     ) -> Result<(Self, SignatureBytes), ShapeError> {
+        Self::read_signed_form(spec, fork, BlockForm::from_blinded(blinded), bytes)
+    }
+
+    /// Like [`Self::read_signed`], but also for the short form.
+    pub fn read_signed_form(
+        spec: &ChainSpec,
+        fork: ForkName,
+        form: BlockForm,
+        bytes: &[u8],
+    ) -> Result<(Self, SignatureBytes), ShapeError> {
+        let blinded = form == BlockForm::Blinded;
         let refused = ShapeError { what: "signed block" };
         let mut unsigned = Vec::with_capacity(bytes.len());
 
@@ -367,7 +466,7 @@ impl Proposal {
         }
 
         unsigned.extend_from_slice(rest);
-        Ok((Self::read(spec, fork, blinded, unsigned.into())?, SignatureBytes::new(*signature)))
+        Ok((Self::read_form(spec, fork, form, unsigned.into())?, SignatureBytes::new(*signature)))
     }
 
     /// Like [`Self::minimal_bytes`], but for Gloas. The proposer has built the payload itself.
@@ -715,7 +814,7 @@ mod tests {
         assert_eq!(proposal.fee_recipient, ExecutionAddress::new([9; 20]));
         let payload = proposal.payload.unwrap();
         assert_eq!(payload.root.as_bytes()[..], gloas_vector("envelope_root"));
-        assert!(!payload.has_blobs, "the beacon node kept the two blobs of the block");
+        assert!(!payload.has_blobs(), "the beacon node kept the two blobs of the block");
         assert_eq!(proposal.published(&signature), gloas_vector("signed_block"));
         let signed = proposal.signed_payload(&signature).unwrap();
         assert_eq!((signed.bytes, signed.with_blobs), (gloas_vector("signed_envelope"), false));

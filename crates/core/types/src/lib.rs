@@ -49,7 +49,10 @@ pub use aggregate::{
 };
 pub use approval::{Approvable, Approved};
 pub use backoff::{Backoff, Jitter};
-pub use block::{BlockHeader, ExecutionPayloadEnvelope, Proposal, SignedExecutionPayloadEnvelope};
+pub use block::{
+    BlockForm, BlockHeader, BlockSizes, EnvelopeForm, ExecutionPayloadEnvelope, Proposal,
+    SignedExecutionPayloadEnvelope,
+};
 pub use builder::{
     Builder, BuilderAuth, BuilderPreferences, BuilderRequestAuth, MAX_BUILDERS,
     SignedBuilderRequestAuth,

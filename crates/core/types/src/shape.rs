@@ -101,6 +101,41 @@ impl Shape {
         parts.into_iter().nth(position).ok_or(refused)
     }
 
+    /// Encodes a container again, with `value` in place of the field at the end of `path`.
+    ///
+    /// Errors: as [`Self::part`]. `value` isn't checked.
+    pub(crate) fn with_field(
+        &'static self,
+        preset: &Preset,
+        bytes: &[u8],
+        path: &[&'static str],
+        value: &[u8],
+    ) -> Result<Vec<u8>, ShapeError> {
+        let Some((wanted, inner_path)) = path.split_first() else { return Ok(value.to_vec()) };
+        let replaced = self.part(preset, bytes, wanted)?;
+        let mut replacement =
+            replaced.shape.with_field(preset, replaced.bytes, inner_path, value)?;
+
+        let mut parts = Vec::new();
+        for (name, shape) in self.fields() {
+            let field = if name == wanted {
+                std::mem::take(&mut replacement)
+            } else {
+                self.part(preset, bytes, name)?.bytes.to_vec()
+            };
+            parts.push((*shape, field));
+        }
+        Ok(join(preset, &parts))
+    }
+
+    /// The names and shapes of a container's fields. Empty for all other shapes.
+    pub(crate) const fn fields(&self) -> &'static [(&'static str, &'static Self)] {
+        match self {
+            Self::Container(fields) | Self::Progressive(Self::Container(fields)) => fields,
+            _ => &[],
+        }
+    }
+
     /// Encodes the smallest value of this shape, in which all numbers are zero and all lists are
     /// empty.
     pub fn minimal_bytes(&'static self, preset: &Preset) -> Vec<u8> {

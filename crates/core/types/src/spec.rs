@@ -431,8 +431,19 @@ impl ChainSpec {
             return self.due(duty);
         }
 
+        self.payload_due(duty.slot).min(self.due(duty))
+    }
+
+    /// The time by which the network must have the execution payload of `slot`, from Gloas on.
+    pub fn payload_due(&self, slot: Slot) -> UnixMillis {
         let offset = self.slot_ms.get() * self.gloas_deadlines.payload / 10_000;
-        self.slot_start(duty.slot).saturating_add(offset).min(self.due(duty))
+        self.slot_start(slot).saturating_add(offset)
+    }
+
+    /// The latest time at which a payload can be published and still spread before it's due. That's
+    /// 1.5 seconds earlier on mainnet.
+    pub fn publish_payload_by(&self, slot: Slot) -> UnixMillis {
+        self.payload_due(slot).saturating_sub(self.slot_ms.get() / 8)
     }
 
     /// The first epoch in which a validator that exited in `epoch` can no longer be in a sync

@@ -40,6 +40,7 @@ pub(crate) struct Arguments {
     #[arg(long, alias = "rehearse", conflicts_with_all = [
         "slots", "json", "operators", "clients", "validators", "dkg", "ssv", "slot_ms", "slots_per_epoch", "kill",
         "chaos", "tell", "flood", "ask", "stolen", "all_duties", "program", "keep", "fork",
+        "full_blocks",
     ])]
     practice: bool,
     /// Run for this many slots without the live view, printing one line per slot. Default without a
@@ -108,6 +109,9 @@ pub(crate) struct Arguments {
     /// payload attestations.
     #[arg(long)]
     all_duties: bool,
+    /// Propose a block of mainnet's size in every slot: 35 kB, with a 2 MB payload and 21 blobs.
+    #[arg(long)]
+    full_blocks: bool,
     /// Let another program control the run: print the operators' directory, and run until standard
     /// input closes.
     ///
@@ -219,6 +223,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         absences: arguments.kill,
         chaos: arguments.chaos,
         all_duties: arguments.all_duties,
+        full_blocks: arguments.full_blocks,
         // Only nodes that explain their missed duties respond to queries about them.
         tells: arguments.tell || arguments.ask.is_some(),
         attacker: attacker(arguments.flood, arguments.ask),

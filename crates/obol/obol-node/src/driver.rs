@@ -19,6 +19,7 @@ mod drill;
 mod local_operator;
 mod message_store;
 mod network;
+mod payload;
 mod sign;
 mod signing_gate;
 mod signing_history;
@@ -43,6 +44,7 @@ use hearth_monitor::status::{
 };
 use hearth_monitor::{NodeEvent, Observer};
 use hearth_obol::wire::notes::NoteContradiction;
+use hearth_obol::wire::payload_exchange::PAYLOAD_PROTOCOL;
 use hearth_obol::wire::priority::PRIORITY_PROTOCOL;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
 use hearth_obol::wire::{
@@ -173,6 +175,8 @@ impl Driver {
         let mut shutdown_deadline = None;
         // The upcoming duty and block, as the status last showed them.
         let mut shown_upcoming = (None, None);
+        // The peers that the status last showed as needing whole blocks.
+        let mut shown_needing_whole_blocks = Vec::new();
 
         let mut previous_turn = clock::now();
         let outputs = self.workflow.start(previous_turn);
@@ -205,6 +209,8 @@ impl Driver {
             self.run_infosync(tasks);
             self.poll_signing_gate(tasks);
             self.workflow.set_other_clients(self.peer_protocols.peer_info.has_other_programs());
+            self.workflow
+                .set_short_form_readers(self.peer_protocols.peer_info.short_block_readers());
             self.for_each_protocol(tasks, |protocol, node| protocol.on_turn(node));
 
             if let Some(alarm) = alarms.take_due(now) {
@@ -221,6 +227,12 @@ impl Driver {
             if (duty, block) != shown_upcoming {
                 shown_upcoming = (duty, block);
                 self.status_sender.send(ClusterEvent::Next { duty, block });
+            }
+
+            let needing_whole_blocks = self.workflow.peers_risking_large_blocks(now);
+            if needing_whole_blocks != shown_needing_whole_blocks {
+                shown_needing_whole_blocks.clone_from(&needing_whole_blocks);
+                self.status_sender.show(ViewPart::NeedWholeBlocks(needing_whole_blocks));
             }
 
             // If our key shares were replaced, give the peers a moment to learn that before we
@@ -324,7 +336,13 @@ impl Driver {
                     }
                 }
                 Output::RepeatPartials(to, set) => self.send_partials(&set, &[to]),
-                Output::Sign(request) => inputs.extend(self.request_signing(request)?),
+                Output::SendEnvelope(to, block) => self.send_envelope(to, &block),
+                Output::Sign(request) => {
+                    if request.duty.kind == DutyKind::Payload {
+                        self.provide_envelope(request.duty.slot);
+                    }
+                    inputs.extend(self.request_signing(request)?);
+                }
                 // The other operators take a decision as proof that the cluster may sign. So while
                 // the signing gate is closed, we leave the slashing check unanswered, which keeps
                 // this node from voting for the proposal with a PREPARE.
@@ -560,7 +578,8 @@ impl Driver {
     fn send_whole_envelope(&self, set: &PartialSet) {
         let to = self.peer_protocols.peer_info.peers_with_obol_gloas_format();
         let Some(block) = self.workflow.agreed_block(set.duty.slot) else { return };
-        if to.is_empty() {
+        // A short block is only decided while those operators are offline.
+        if to.is_empty() || !block.has_whole_envelope() {
             return;
         }
 
@@ -586,6 +605,9 @@ impl Driver {
                 bytes,
             } => {
                 return self.receive_partials(from, protocol, &bytes);
+            }
+            Event::Message { from, protocol: PAYLOAD_PROTOCOL, bytes } => {
+                return self.receive_payload_message(from, &bytes);
             }
             Event::Request { from, protocol: LEDGER_PROTOCOL, bytes, reply } => {
                 self.reply_with_history(from, &bytes, reply, tasks);

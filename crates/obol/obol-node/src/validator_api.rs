@@ -41,7 +41,8 @@ use hearth_runtime::TaskMonitor;
 use hearth_runtime::http_server::{self, Bounds, LARGEST_BODY};
 use hearth_signer_process::Refusal;
 use hearth_types::{
-    ChainSpec, Duty, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorPubkey,
+    ChainSpec, Duty, OperatorIndex, Proposal, SignatureBytes, SigningRoot, Slot, UnixMillis,
+    ValidatorPubkey,
 };
 use serde_json::json;
 use tokio::sync::{mpsc, watch};
@@ -184,6 +185,16 @@ impl ClientHandle {
             // Don't wake the pending requests.
             false
         });
+    }
+
+    /// Makes the envelope of a decided block available to the client, as soon as we have all of it.
+    pub(crate) fn expect_envelope(&self, block: &Proposal) {
+        self.0.work.send_modify(|work| work.expect_envelope(block));
+    }
+
+    /// Handles an envelope from a peer. It's ignored unless it's the one that we expect.
+    pub(crate) fn offer_envelope(&self, from: OperatorIndex, slot: Slot, bytes: Vec<u8>) {
+        self.0.work.send_modify(|work| work.offer_envelope(&self.0.spec, from, slot, bytes));
     }
 
     /// Makes the messages that slashing protection has permitted available for the client to sign.

@@ -39,8 +39,8 @@ use hearth_p2p::free_ports;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Port, Server, SharedChain, now};
 use hearth_types::{
-    BeaconClients, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root,
-    ScheduledFork, Slot, UnixMillis, ValidatorIndex,
+    BeaconClients, BlockSizes, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec,
+    Root, ScheduledFork, Slot, UnixMillis, ValidatorIndex,
 };
 pub use junk::Attack;
 use junk::Junk;
@@ -105,6 +105,8 @@ pub struct Options {
     /// Whether validators also propose, aggregate, sit in the sync committee and attest to
     /// payloads.
     pub all_duties: bool,
+    /// Whether validators propose a block of mainnet's size in every slot.
+    pub full_blocks: bool,
     /// Whether each node discloses all its details to the other operators, and explains its missed
     /// duties to them.
     pub tells: bool,
@@ -485,6 +487,9 @@ impl Demo {
 fn configure_chain(mut chain: Chain, options: &Options) -> Chain {
     if options.all_duties {
         chain = chain.with_all_duties();
+    }
+    if options.full_blocks {
+        chain = chain.with_blocks_every(1).with_block_sizes(BlockSizes::FULL);
     }
     if options.fork >= ForkName::Gloas {
         chain = chain.with_gas_limit(GAS_LIMIT);

@@ -6,8 +6,10 @@
 
 mod answers;
 mod branch;
+mod full_blocks;
 #[cfg(test)]
 mod gloas_tests;
+mod imports;
 mod network;
 mod newcomers;
 mod payloads;
@@ -29,6 +31,7 @@ use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, Checkpoint, CommitteeIndex, Epoch, ForkSchedule,
     Root, SignatureBytes, SigningRoot, SingleAttestation, Slot, ValidatorIndex, ValidatorPubkey,
 };
+pub use imports::Import;
 pub use preferences::BeaconNodeId;
 pub(crate) use rates::Rates;
 use serde::Serialize;
@@ -74,6 +77,12 @@ pub enum Rejection {
     /// The validator cannot exit before its partial withdrawal is paid.
     #[error("validator {0} must have no pending balance to withdraw")]
     PendingWithdrawal(ValidatorIndex),
+    /// The beacon node has queued an envelope for this slot.
+    #[error("already received an envelope for slot {0}")]
+    DuplicateEnvelope(Slot),
+    /// The beacon node neither received nor built the blobs that the block's bid commits to.
+    #[error("the envelope's blobs are missing")]
+    MissingBlobs,
     /// The bytes are not a block.
     #[error("not a block: {0}")]
     ShapeError(#[from] hearth_types::ShapeError),
@@ -142,6 +151,8 @@ pub struct Chain {
     network: network::Network,
     /// Blocks, aggregates, the sync committee and exits.
     service: service::Service,
+    full_blocks: full_blocks::FullBlocks,
+    imports: imports::Imports,
     payloads: payloads::Payloads,
     preferences: preferences::PreferencesPool,
     slashed: slashed::Slashed,
@@ -176,6 +187,8 @@ impl Chain {
             other_program_ends: None,
             network: network::Network::default(),
             service: service::Service::default(),
+            full_blocks: full_blocks::FullBlocks::default(),
+            imports: imports::Imports::default(),
             payloads: payloads::Payloads::default(),
             preferences: preferences::PreferencesPool::default(),
             slashed: slashed::Slashed::default(),

@@ -35,7 +35,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::stream::{self, Stream};
 use hearth_types::{
-    AttestationData, BeaconClients, Epoch, ForkName, Gwei, Proposal, SignatureBytes,
+    AttestationData, BeaconClients, Epoch, ForkName, Gwei, Proposal, Root, SignatureBytes,
     SingleAttestation, Slot, SyncCommitteeMessage, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 use serde::Deserialize;
@@ -51,7 +51,7 @@ pub use behavior::Behavior;
 use deposits::Deposits;
 pub use port::Port;
 
-/// Largest request body: attestations of a few thousand validators.
+/// Largest request body. A full payload with its blobs takes 5 MB.
 const LARGEST_BODY: usize = 8 << 20;
 
 /// Shared access to a chain, the deposits and balances of its validators, and its clock.
@@ -110,6 +110,18 @@ impl SharedChain {
     fn own_head(&self) -> Slot {
         let stalled = *self.stalled_at();
         stalled.unwrap_or_else(|| self.lock().head())
+    }
+
+    /// The slot of the published Gloas block with this root, if this beacon node shows its header.
+    fn slot_of_imported(&self, root: Root) -> Option<Slot> {
+        let (slot, import) = self.lock().find_import(root)?;
+        if self.stalled_at().is_some() || self.conduct.has(Behavior::NoHeaderOfNewBlock) {
+            return None;
+        }
+        if self.now() < import.ends && !self.conduct.has(Behavior::HeaderDuringImport) {
+            return None;
+        }
+        Some(slot)
     }
 
     /// Builds a block on this beacon node's head.
@@ -200,6 +212,9 @@ impl Server {
         let chain =
             SharedChain { node: BeaconNodeId(address.port()), stalled_at: Arc::default(), ..chain };
         chain.lock().restart_beacon_node(chain.node);
+        if chain.conduct.queues_early_envelopes() {
+            chain.lock().queue_early_envelopes(chain.node);
+        }
 
         let stop = CancellationToken::new();
         let serving = axum::serve(port, router(chain.clone(), clients))
@@ -227,7 +242,7 @@ impl Server {
     }
 
     /// The path and query of each request that this beacon node has refused because of a
-    /// [`Behavior`].
+    /// [`Behavior`], and of each envelope that arrived before its block was imported.
     pub fn refused(&self) -> Vec<String> {
         self.chain.conduct.refused()
     }
@@ -614,12 +629,15 @@ async fn attestation_data(
 
 async fn header(State(chain): State<SharedChain>, Path(id): Path<String>) -> Response {
     let head = chain.own_head();
-    // With `Behavior::NoReasonForKnownBlock`, a block that was submitted twice can be looked up by
-    // its root, from the second request on.
-    let repeated = id.parse().ok().and_then(|root| Some((chain.conduct.imported(root)?, root)));
+    // A published Gloas block can be looked up by its real root. With
+    // `Behavior::NoReasonForKnownBlock`, so can any block that was submitted twice, from the second
+    // request on.
+    let published = id.parse().ok().and_then(|root| {
+        Some((chain.slot_of_imported(root).or_else(|| chain.conduct.imported(root))?, root))
+    });
     let chain = chain.lock();
     let on_chain = || slot_of_block(&chain, head, &id).map(|slot| (slot, chain.root_at(slot)));
-    let Some((slot, root)) = repeated.or_else(on_chain) else {
+    let Some((slot, root)) = published.or_else(on_chain) else {
         return refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such block");
     };
 
@@ -697,7 +715,7 @@ async fn envelope(State(shared): State<SharedChain>, Path(slot): Path<Slot>) -> 
     if !chain.spec().is_gloas(slot) {
         return refuse(StatusCode::BAD_REQUEST, "there are no envelopes before Gloas");
     }
-    if slot >= head || chain.is_withheld(slot) {
+    if slot >= head || !chain.has_payload(slot) {
         return refuse(StatusCode::NOT_FOUND, "there is no such envelope");
     }
 

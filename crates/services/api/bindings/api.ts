@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 25;
+export const LEVEL = 26;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -224,7 +224,9 @@ export type AlertKind = { "code": "not_signing",
   /** Why this node refuses to sign, if it does. */
   reason: string | null, } | { "code": "duties_missed",
   /** Duties missed since the start. */
-  missed: number, } | { "code": "budget",
+  missed: number,
+  /** The slot of the latest missed proposal, if its block is on chain but its payload isn't. */
+  lost_payload?: number, } | { "code": "budget",
   /** Attestations that were late or missed within a day, beyond the network's own miss rate. */
   used: number,
   /** How many late or missed attestations the charter allows per month. */
@@ -402,7 +404,9 @@ export type AlertKind = { "code": "not_signing",
   /** The operators that report this. */
   names: Array<string>,
   /** Operators that report nothing. */
-  unknown: Array<string>, } | { "code": "no_builders",
+  unknown: Array<string>, } | { "code": "large_blocks_at_risk",
+  /** The operators who must update. */
+  names: Array<string>, } | { "code": "no_builders",
   /** Start of the upgrade. */
   from_ms: number, } | { "code": "relay_only",
   /** Number of the operator. */
@@ -2133,7 +2137,10 @@ export type GloasView = {
   /** Numbers of the operators whose clients use a different format for blocks. */
   other_blocks: Array<number>,
   /** Whether the owner uses builders, but has listed none. */
-  lacks_builders: boolean, };
+  lacks_builders: boolean,
+  /** Numbers of the connected operators whose nodes need the whole payload and the blobs in every
+ * message about a block. */
+  need_whole_blocks: Array<number>, };
 
 export type Grade = "good" | "unknown" | "amber" | "red";
 
@@ -2767,7 +2774,8 @@ export type OnChain = {
  * 1. It's `None` if no block includes the attestation.
  *
  * The delay is 0 for a proposal whose block is on chain, and for an attestation that is on
- * chain in an unknown block.
+ * chain in an unknown block. A proposal that lost its self-built payload has no delay, even
+ * though its block is on chain.
  *
  * Source: consensus-specs, phase0/beacon-chain.md, `PendingAttestation.inclusion_delay`. */
   delays: Array<number | null>,
@@ -2777,7 +2785,10 @@ export type OnChain = {
   /** Whether the search is complete: everything was found, or it's too late to be included. */
   settled: boolean,
   /** Attestations of the whole network in the same slot, if they are known. */
-  network: NetworkVotes | null, };
+  network: NetworkVotes | null,
+  /** What became of the block's execution payload. Only present for a proposal whose block is on
+ * chain, from the Gloas fork on. */
+  payload?: PayloadOnChain, };
 
 export type OpenKeystoresReply = {
   /** The validators that can be split. */
@@ -3061,6 +3072,15 @@ export type PaidFees = { account: string,
   stake_eth?: number,
   /** Why the latest read has failed. The other values are then from an earlier one. */
   unknown?: string, };
+
+export type PayloadOnChain = {
+  /** Whether a builder had to deliver the payload. If it didn't, the duty still counts as done. */
+  from_builder: boolean,
+  /** Whether the next block built on the payload. `None` until that block has been read. */
+  included: boolean | null,
+  /** The fee recipient of a builder's bid, or of a self-built payload. `None` if no beacon node
+ * has provided that payload. */
+  fee_recipient: string | null, };
 
 export type PeerAddresses = {
   /** The operator's number in the cluster. */

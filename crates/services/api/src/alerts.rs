@@ -142,6 +142,10 @@ pub enum AlertKind {
     DutiesMissed {
         /// Duties missed since the start.
         missed: u32,
+        /// The slot of the latest missed proposal, if its block is on chain but its payload isn't.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        lost_payload: Option<u64>,
     },
     /// In a single day, the cluster used a large part of its monthly budget of late or missed
     /// attestations. The budget is set in the charter, the agreement between the operators.
@@ -458,6 +462,11 @@ pub enum AlertKind {
         names: Vec<String>,
         /// Operators that report nothing.
         unknown: Vec<String>,
+    },
+    /// Some operators run a version of Hearth that needs too much upload for large blocks.
+    LargeBlocksAtRisk {
+        /// The operators who must update.
+        names: Vec<String>,
     },
     /// The owner uses block builders, but hasn't listed any for use after Gloas activates.
     NoBuilders {

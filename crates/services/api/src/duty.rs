@@ -4,7 +4,7 @@
 //! ([`OnChain`]). They can differ, for example if the other operators did the duty without this
 //! node. [`DutyRecord::was_done`] combines them.
 
-use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, ExecutionAddress, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 /// The reason code for a duty that this node only found on chain afterwards, because it was off or
@@ -13,7 +13,8 @@ pub const DUTY_UNKNOWN: &str = "duty_unknown";
 /// The reason code for a duty that fell in one of this node's planned waits.
 pub const PLANNED_PAUSE: &str = "planned_pause";
 
-/// Whether the result of this kind of duty can be read from blocks.
+/// Whether the chain is searched for this kind of duty. An execution payload has no search of its
+/// own, and gets the result of its block proposal.
 pub const fn is_judged_by_chain(kind: DutyKind) -> bool {
     matches!(kind, DutyKind::Attester | DutyKind::Proposer | DutyKind::SyncMessage)
 }
@@ -91,7 +92,8 @@ pub struct OnChain {
     /// 1. It's `None` if no block includes the attestation.
     ///
     /// The delay is 0 for a proposal whose block is on chain, and for an attestation that is on
-    /// chain in an unknown block.
+    /// chain in an unknown block. A proposal that lost its self-built payload has no delay, even
+    /// though its block is on chain.
     ///
     /// Source: consensus-specs, phase0/beacon-chain.md, `PendingAttestation.inclusion_delay`.
     pub delays: Vec<Option<u8>>,
@@ -103,6 +105,25 @@ pub struct OnChain {
     /// Attestations of the whole network in the same slot, if they are known.
     #[serde(default)]
     pub network: Option<NetworkVotes>,
+    /// What became of the block's execution payload. Only present for a proposal whose block is on
+    /// chain, from the Gloas fork on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub payload: Option<PayloadOnChain>,
+}
+
+/// What the chain shows of a block's execution payload, which is published after the block.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PayloadOnChain {
+    /// Whether a builder had to deliver the payload. If it didn't, the duty still counts as done.
+    pub from_builder: bool,
+    /// Whether the next block built on the payload. `None` until that block has been read.
+    pub included: Option<bool>,
+    /// The fee recipient of a builder's bid, or of a self-built payload. `None` if no beacon node
+    /// has provided that payload.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub fee_recipient: Option<ExecutionAddress>,
 }
 
 /// Attestations of all validators that have a duty in one slot.
@@ -187,6 +208,16 @@ impl OnChain {
     pub fn is_late(&self) -> bool {
         self.worst() > self.best
     }
+
+    /// Whether the block is on chain, but the payload that the operators built for it isn't.
+    pub fn has_lost_payload(&self) -> bool {
+        self.payload.is_some_and(|payload| !payload.from_builder && payload.included == Some(false))
+    }
+
+    /// Whether the block is on chain, but the result still depends on its self-built payload.
+    pub fn awaits_payload(&self) -> bool {
+        self.payload.is_some_and(|payload| !payload.from_builder && payload.included.is_none())
+    }
 }
 
 impl DutyRecord {
@@ -203,16 +234,16 @@ impl DutyRecord {
         let here = match self.outcome {
             DutyOutcome::Waiting => return None,
             DutyOutcome::Sent => Some(true),
-            // If only this node's submission failed, the other operators have probably submitted
-            // the same signature. A payload is the exception and counts as missed, because no chain
-            // search would reveal its loss.
-            DutyOutcome::Missed { stage: DutyStage::Submit, .. }
-                if self.kind != DutyKind::Payload =>
-            {
-                None
-            }
+            // If only this node's submission failed, the duty may have reached the chain anyway.
+            DutyOutcome::Missed { stage: DutyStage::Submit, .. } => None,
             DutyOutcome::Missed { .. } => Some(false),
         };
+
+        // A block without its payload is too little for a success, but it does show that a failure
+        // on this node wasn't the end of the duty.
+        if self.on_chain.as_ref().is_some_and(OnChain::awaits_payload) {
+            return if here == Some(true) { here } else { None };
+        }
 
         // Not finding the duty on chain only counts as a miss once the search has settled.
         let on_chain = self.on_chain.as_ref().and_then(|on_chain| {
@@ -264,8 +295,24 @@ mod tests {
             detail: String::new(),
         };
         let chain = |delays: &[Option<u8>], best, settled| {
-            Some(OnChain { delays: delays.to_vec(), best: Some(best), settled, network: None })
+            Some(OnChain {
+                delays: delays.to_vec(),
+                best: Some(best),
+                settled,
+                network: None,
+                payload: None,
+            })
         };
+        let block = |from_builder, included: Option<bool>, delay| {
+            Some(OnChain {
+                delays: vec![delay],
+                best: Some(0),
+                settled: included.is_some(),
+                network: None,
+                payload: Some(PayloadOnChain { from_builder, included, fee_recipient: None }),
+            })
+        };
+        let one = vec![ValidatorIndex::new(7)];
         let both = vec![ValidatorIndex::new(7), ValidatorIndex::new(9)];
         for (name, validators, outcome, on_chain, mark) in [
             (
@@ -323,6 +370,23 @@ mod tests {
                 chain(&[Some(1), None], 1, false),
                 Mark::Missed,
             ),
+            ("payload unknown", &one, DutyOutcome::Sent, block(false, None, Some(0)), Mark::Done),
+            (
+                "missed here, payload unknown",
+                &one,
+                missed(),
+                block(false, None, Some(0)),
+                Mark::Waiting,
+            ),
+            ("payload included", &one, missed(), block(false, Some(true), Some(0)), Mark::Done),
+            (
+                "payload lost",
+                &one,
+                DutyOutcome::Sent,
+                block(false, Some(false), None),
+                Mark::Missed,
+            ),
+            ("a builder's payload unknown", &one, missed(), block(true, None, Some(0)), Mark::Done),
         ] {
             let record = DutyRecord {
                 cluster: ClusterId::new([1; 32]),

@@ -12,7 +12,7 @@ use crate::runbook::{StepAction, StepPlace};
 
 /// This version's API level. It increases when the node gains new variants to send. A client states
 /// its own level in its hello.
-pub(crate) const LEVEL: u32 = 25;
+pub(crate) const LEVEL: u32 = 26;
 
 /// An enum variant that was added after level 0.
 struct Variant {

@@ -228,7 +228,7 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                VoteSums::from_on_chain(&OnChain { delays, best, settled, network }),
+                VoteSums::from_on_chain(&OnChain { delays, best, settled, network, payload: None }),
                 expected,
                 "{name}"
             );

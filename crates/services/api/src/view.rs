@@ -407,6 +407,10 @@ pub struct GloasView {
     pub other_blocks: Vec<u8>,
     /// Whether the owner uses builders, but has listed none.
     pub lacks_builders: bool,
+    /// Numbers of the connected operators whose nodes need the whole payload and the blobs in every
+    /// message about a block.
+    #[serde(default)]
+    pub need_whole_blocks: Vec<u8>,
 }
 
 /// Cluster for unit tests, with an active validator and without operators. Signing takes three

@@ -20,7 +20,7 @@ use crate::wire::{
     self, Block, BlockData, Clients, Committee, Config, Genesis, HeaderData, Refusal, RefusedEntry,
     RootData, ScheduleEntry, Syncing, ValidatorEntry, Version, data, verified_data,
 };
-use crate::{balances, batch, check, execution, network, rewards, ssz, stake, withdrawals};
+use crate::{balances, batch, check, execution, network, published_payload, rewards, ssz, stake};
 
 /// Chain as a node describes it.
 struct Chain {
@@ -161,7 +161,7 @@ fn about_blocks(
     }
     errors.note(ssz::envelope(&spec.preset, body));
     errors.data::<RootData>(body);
-    errors.data::<withdrawals::EnvelopeData>(body);
+    errors.data::<published_payload::EnvelopeData>(body);
     if let Some(header) = errors.data::<HeaderData>(body) {
         errors.note(check::header(BlockId::Head, header.into()));
     }

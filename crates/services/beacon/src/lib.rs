@@ -26,7 +26,7 @@
 //! node, wire, check   one beacon node's endpoints, their JSON, and the checks on each response
 //! nodes, status       all configured nodes, their health and their ranking
 //! requests, fallback  requests for duties, and failover between the nodes
-//! submit, batch       publishing signed duties
+//! submit, batch       publishing signed duties, with the rule for payloads in `submit_payload`
 //! reader              who has attested in recent blocks
 //! stake, balances     deposits and balances, for the owner
 //! execution           the execution client, with event logs in `log_scanner`
@@ -73,9 +73,9 @@ mod nodes;
 mod old_states;
 mod past;
 mod past_queries;
-mod payload_recipient;
 mod preferences;
 mod proxy;
+mod published_payload;
 mod queue_entries;
 mod queue_reads;
 mod reader;
@@ -89,13 +89,13 @@ mod stake;
 mod stake_queues;
 mod status;
 mod submit;
+mod submit_payload;
 #[cfg(test)]
 mod teku_tests;
 mod unexpected;
 mod url;
 mod web_service;
 mod wire;
-mod withdrawals;
 
 pub use balances::ValidatorBalance;
 pub use batch::Rejection;
@@ -135,5 +135,5 @@ pub use url::{InvalidBuilderUrl, InvalidNodeUrl, NodeUrl, RedactedUrl, parse_bui
 pub use web_service::WebService;
 pub use wire::{
     Block, BlockAttestation, BlockHeader, BlockPayload, Committee, Config, Genesis, PayloadBid,
-    ScheduleEntry, Syncing, ValidatorDuties, Withdrawal,
+    PublishedPayload, ScheduleEntry, Syncing, ValidatorDuties, Withdrawal,
 };

@@ -35,7 +35,7 @@ use crate::shared_reads::SharedReads;
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire::{self, Block, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing};
 pub(crate) use identity::Identity;
-pub(crate) use service::{BlockOrder, PROPOSERS};
+pub(crate) use service::{BlockOrder, PROPOSERS, is_already_known};
 
 /// One beacon node. Its methods return data that was decoded and checked against the request.
 /// [`BeaconNodes`](crate::BeaconNodes) checks whether the node is on our chain.

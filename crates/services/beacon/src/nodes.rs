@@ -276,7 +276,8 @@ impl BeaconNodes {
             .all(|status| status.head_slot >= Some(slot))
     }
 
-    /// Waits for submissions in progress. Takes no longer than the time limit of a request.
+    /// Waits for submissions in progress. Takes no longer than the time limit of a request, after
+    /// any wait for a payload's block.
     pub async fn finish(&self) {
         self.background_submissions.close();
         self.background_submissions.wait().await;

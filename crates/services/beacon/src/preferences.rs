@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use hearth_duties::{BeaconFailure, SignedDuty};
+use hearth_duties::BeaconFailure;
 use hearth_types::{ProposerPreferences, SignedObject};
 use tokio::time::{Instant, sleep};
 
@@ -28,8 +28,7 @@ impl BeaconNodes {
         let time_left = deadline.saturating_duration_since(Instant::now());
         let attempts = [Duration::ZERO, time_left / 2, time_left * 7 / 8].map(|delay| async move {
             sleep(delay).await;
-            let preferences = SignedDuty::Preferences(signed.clone());
-            match self.submit_finished(deadline, signed.message.proposal_slot, preferences).await {
+            match self.submit_preferences(deadline, signed.clone()).await {
                 // A node that still has the preferences may reject them with any message, so a
                 // rejection counts as a success.
                 Err(BeaconFailure::Refused(_)) => Ok(()),

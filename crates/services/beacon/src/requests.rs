@@ -74,7 +74,7 @@ impl BeaconNodes {
             },
             BeaconRequest::Submit { duty, finished } => {
                 let validators = finished.count();
-                let outcome = self.submit_finished(deadline, duty.slot, finished).await;
+                let outcome = self.submit_finished(deadline, now, duty.slot, finished).await;
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
             BeaconRequest::ProposerDuties { epoch } => {
@@ -165,15 +165,6 @@ impl BeaconNodes {
                     slot,
                     basis: self.ask_until(deadline, Some(epoch), ask).await,
                 }
-            }
-            BeaconRequest::PayloadRecipient { slot } => {
-                let ask = |node: Arc<BeaconNode>| async move {
-                    node.payload_recipient(spec.preset, slot).await
-                };
-                let paid = timeout_at(deadline, Box::pin(self.query(None, ask))).await;
-                BeaconResponse::PayloadRecipient(
-                    paid.unwrap_or_else(|_| Err(RequestErrors::default().into_unreachable())),
-                )
             }
             BeaconRequest::HeadRoot { slot } => {
                 let ask = |node: Arc<BeaconNode>| async move { node.head_root().await };

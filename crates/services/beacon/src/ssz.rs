@@ -13,7 +13,9 @@ use hearth_types::{
 
 use crate::queue_entries::{PendingConsolidation, PendingWithdrawal};
 use crate::queue_reads::PendingDeposit;
-use crate::wire::{Block, BlockAttestation, BlockPayload, MAX_BIT_BYTES, PayloadBid, Withdrawal};
+use crate::wire::{
+    Block, BlockAttestation, BlockPayload, MAX_BIT_BYTES, PayloadBid, PublishedPayload, Withdrawal,
+};
 
 /// A fixed-size entry in one of the beacon state's queues.
 pub(crate) trait QueueEntry: Sized {
@@ -82,6 +84,8 @@ pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<Blo
         BlockPayload::Bid(PayloadBid {
             parent_block_hash: root(preset, bid, "parent_block_hash")?,
             block_hash: root(preset, bid, "block_hash")?,
+            builder_index: number(preset, bid, "builder_index")?,
+            fee_recipient: fee_recipient(preset, bid)?,
         })
     } else {
         BlockPayload::Included(withdrawals(preset, body.part(preset, "execution_payload")?)?)
@@ -102,24 +106,19 @@ pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<Blo
     })
 }
 
-/// Hash and withdrawals of the payload in a signed envelope.
-pub(crate) fn envelope(
-    preset: &Preset,
-    bytes: &[u8],
-) -> Result<(Root, Vec<Withdrawal>), ShapeError> {
+/// Decodes the payload in a signed envelope.
+pub(crate) fn envelope(preset: &Preset, bytes: &[u8]) -> Result<PublishedPayload, ShapeError> {
     let payload =
         Shape::signed_envelope().part(preset, bytes, "message")?.part(preset, "payload")?;
-    Ok((root(preset, payload, "block_hash")?, withdrawals(preset, payload)?))
+    Ok(PublishedPayload {
+        block_hash: root(preset, payload, "block_hash")?,
+        fee_recipient: fee_recipient(preset, payload)?,
+        withdrawals: withdrawals(preset, payload)?,
+    })
 }
 
-/// Fee recipient of the payload in a signed envelope.
-pub(crate) fn envelope_recipient(
-    preset: &Preset,
-    bytes: &[u8],
-) -> Result<ExecutionAddress, ShapeError> {
-    let payload =
-        Shape::signed_envelope().part(preset, bytes, "message")?.part(preset, "payload")?;
-    payload.part(preset, "fee_recipient")?.array().map(ExecutionAddress::new)
+fn fee_recipient(preset: &Preset, container: Part<'_>) -> Result<ExecutionAddress, ShapeError> {
+    container.part(preset, "fee_recipient")?.array().map(ExecutionAddress::new)
 }
 
 fn attestation(preset: &Preset, attestation: Part<'_>) -> Result<BlockAttestation, ShapeError> {
@@ -188,12 +187,18 @@ mod tests {
     fn block_of_gloas_has_a_bid_and_its_envelope_the_withdrawals() {
         let zero = Root::new([0; 32]);
         let bytes = Shape::signed_block(ForkName::Gloas).minimal_bytes(PRESET);
-        let bid = BlockPayload::Bid(PayloadBid { parent_block_hash: zero, block_hash: zero });
+        let fee_recipient = ExecutionAddress::new([0; 20]);
+        let bid = BlockPayload::Bid(PayloadBid {
+            parent_block_hash: zero,
+            block_hash: zero,
+            builder_index: 0,
+            fee_recipient,
+        });
         assert_eq!(block(PRESET, ForkName::Gloas, &bytes).unwrap().payload, Some(bid));
         assert!(envelope(PRESET, &bytes).is_err());
         assert_eq!(
             envelope(PRESET, &Shape::signed_envelope().minimal_bytes(PRESET)),
-            Ok((zero, Vec::new()))
+            Ok(PublishedPayload { block_hash: zero, fee_recipient, withdrawals: Vec::new() })
         );
     }
 }

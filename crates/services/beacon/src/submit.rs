@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_duties::{BeaconFailure, SignedDuty};
-use hearth_types::{Epoch, ForkName, Slot};
+use hearth_types::{Epoch, ForkName, ProposerPreferences, SignedObject, Slot, UnixMillis};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -16,12 +16,14 @@ use crate::fallback::RequestErrors;
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
 use crate::retry::retry_delays;
+use crate::submit_payload::PayloadSchedule;
 
 impl BeaconNodes {
     /// Submits a signed duty; see [`Self::submit_until`].
     pub(crate) async fn submit_finished(
         &self,
         deadline: Instant,
+        now: UnixMillis,
         slot: Slot,
         finished: SignedDuty,
     ) -> Result<(), BeaconFailure> {
@@ -54,12 +56,15 @@ impl BeaconNodes {
                 self.broadcast_until(deadline, epoch, within, send).await
             }
             SignedDuty::Payload(proposal, signature) => {
-                let send = |node: Arc<BeaconNode>| {
+                let schedule = PayloadSchedule::new(&self.spec, slot, now, deadline);
+                let submit = |node: Arc<BeaconNode>, _: Arc<[()]>| {
                     let proposal = Arc::clone(&proposal);
-                    async move { node.publish_payload(&proposal, &signature).await }
+                    async move {
+                        node.publish_payload(&proposal, &signature, schedule).await?;
+                        Ok(Vec::new())
+                    }
                 };
-                let within = |node: &BeaconNode| node.timeouts().submit;
-                self.broadcast_until(deadline, epoch, within, send).await
+                self.submit_until(deadline, epoch, vec![()], submit).await
             }
             SignedDuty::PayloadAttestations(all) => {
                 let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
@@ -67,12 +72,7 @@ impl BeaconNodes {
                 };
                 self.submit_until(deadline, epoch, all, submit).await
             }
-            SignedDuty::Preferences(one) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
-                    node.submit_preferences(&batch).await
-                };
-                self.submit_until(deadline, epoch, vec![one], submit).await
-            }
+            SignedDuty::Preferences(signed) => self.submit_preferences(deadline, signed).await,
             SignedDuty::Aggregates(all) => {
                 let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
                     node.submit_aggregates(fork, &batch).await
@@ -100,9 +100,22 @@ impl BeaconNodes {
         }
     }
 
-    /// Publishes a block or a payload, and succeeds once any node has accepted it. `within` gives
-    /// the time that each node has to respond. A node that takes longer gets another request, while
-    /// its first one keeps running.
+    /// Submits proposer preferences; see [`Self::submit_until`].
+    pub(crate) async fn submit_preferences(
+        &self,
+        deadline: Instant,
+        signed: SignedObject<ProposerPreferences>,
+    ) -> Result<(), BeaconFailure> {
+        let epoch = Some(self.spec.epoch_of(signed.message.proposal_slot));
+        let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+            node.submit_preferences(&batch).await
+        };
+        self.submit_until(deadline, epoch, vec![signed], submit).await
+    }
+
+    /// Publishes a block, and succeeds once any node has accepted it. `within` gives the time that
+    /// each node has to respond. A node that takes longer gets another request, while its first one
+    /// keeps running.
     async fn broadcast_until<Answer>(
         &self,
         deadline: Instant,

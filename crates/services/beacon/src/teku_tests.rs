@@ -15,7 +15,7 @@ use crate::stake::StakeEntry;
 use crate::wire::{
     self, BlockHeader, Clients, Committee, Config, Genesis, HeaderData, RootData, ValidatorEntry,
 };
-use crate::{network, withdrawals};
+use crate::{network, published_payload};
 
 #[test]
 fn versions_and_mainnet_config_are_decoded() {
@@ -69,8 +69,9 @@ fn blocks_and_committees_are_decoded() {
     let [committee]: [Committee; 1] = teku.decode("getStateCommittees");
     assert_eq!(committee.validators, [1, 2].map(ValidatorIndex::new));
 
-    let (hash, withdrawals) = withdrawals::from_json(&teku.body("getExecutionPayload")).unwrap();
-    assert!(hash.to_string().starts_with("0x6b0ac1") && !withdrawals.is_empty());
+    let payload = published_payload::from_json(&teku.body("getExecutionPayload")).unwrap();
+    assert!(payload.block_hash.to_string().starts_with("0x6b0ac1"));
+    assert!(!payload.withdrawals.is_empty());
 }
 
 #[test]

@@ -10,8 +10,8 @@ use std::ops::Range;
 
 use hearth_duties::{ActivationStatus, ValidatorRecord};
 use hearth_types::{
-    AttestationData, CommitteeIndex, Epoch, ForkVersion, Gwei, Root, Slot, ValidatorIndex,
-    ValidatorPubkey,
+    AttestationData, CommitteeIndex, Epoch, ExecutionAddress, ForkVersion, Gwei, Root, Slot,
+    ValidatorIndex, ValidatorPubkey,
 };
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer};
@@ -109,13 +109,44 @@ pub enum BlockPayload {
     Bid(PayloadBid),
 }
 
-/// The hashes from a builder's bid, which place the promised payload in the execution chain.
+/// A block's bid, which promises a payload and places it in the execution chain.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
 pub struct PayloadBid {
     /// Hash of the last payload that the chain has accepted.
     pub parent_block_hash: Root,
     /// Hash of the promised payload.
     pub block_hash: Root,
+    /// The builder that makes the bid, or [`Self::SELF_BUILT`].
+    #[serde(deserialize_with = "quoted")]
+    pub builder_index: u64,
+    /// The address that the builder pays. If the proposer built the payload itself, this field has
+    /// no effect, and only the payload shows who gets the fees.
+    pub fee_recipient: ExecutionAddress,
+}
+
+impl PayloadBid {
+    /// The `builder_index` of a payload that the proposer built itself.
+    ///
+    /// Source: consensus-specs, gloas/beacon-chain.md, `BUILDER_INDEX_SELF_BUILD`.
+    pub const SELF_BUILT: u64 = u64::MAX;
+
+    /// Whether a builder, rather than the proposer, has to deliver the payload.
+    pub const fn is_from_builder(&self) -> bool {
+        self.builder_index != Self::SELF_BUILT
+    }
+
+    /// Whether the `next` block's bid builds on this bid's payload. If it skips the payload, both
+    /// bids have the same parent. Anything else returns `None`, because the two blocks don't form a
+    /// chain.
+    pub fn is_built_on_by(&self, next: &Self) -> Option<bool> {
+        if next.parent_block_hash == self.block_hash {
+            Some(true)
+        } else if next.parent_block_hash == self.parent_block_hash {
+            Some(false)
+        } else {
+            None
+        }
+    }
 }
 
 /// Payment from a validator's balance to its withdrawal address.
@@ -123,6 +154,17 @@ pub struct PayloadBid {
 pub struct Withdrawal {
     pub validator_index: ValidatorIndex,
     pub amount: Gwei,
+}
+
+/// The parts of a published execution payload that Hearth uses.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
+pub struct PublishedPayload {
+    /// The hash by which bids refer to the payload.
+    pub block_hash: Root,
+    /// The address that receives the transaction fees.
+    pub fee_recipient: ExecutionAddress,
+    /// The withdrawals that the payload pays out.
+    pub withdrawals: Vec<Withdrawal>,
 }
 
 /// Longest aggregation bitlist: 64 committees of 2,048 validators and the length bit.

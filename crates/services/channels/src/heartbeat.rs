@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn calls_are_made_only_while_the_node_signs() {
         let missed = |recovering_since_ms| Alert {
-            kind: AlertKind::DutiesMissed { missed: 3 },
+            kind: AlertKind::DutiesMissed { missed: 3, lost_payload: None },
             title: "Duties are missed".into(),
             recovering_since_ms,
             ..alert(0)

@@ -10,6 +10,7 @@ mod balances;
 mod epochs;
 mod inquiry;
 mod past;
+mod payload;
 mod rewards;
 mod search;
 mod watched;

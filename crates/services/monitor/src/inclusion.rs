@@ -225,6 +225,7 @@ pub async fn run_searches(
                         search.add(query);
                     }
                     search_chain(&mut search, &mut balances, beacon, slot, receivers).await;
+                    Box::pin(read_fee_recipients(&mut search, beacon, &spec, receivers)).await;
 
                     // Catch up on epochs that this node missed. If the beacon nodes are slow to
                     // serve old states, the older epochs are given up as unknown.
@@ -331,6 +332,33 @@ async fn search_chain(
             tracing::debug!(%error, ?request, "chain search failed");
             errors += 1;
             search.unanswered(request);
+        }
+    }
+}
+
+/// Fetches our validators' self-built payloads, to see whom they pay. After a failure, it continues
+/// in the next slot.
+async fn read_fee_recipients(
+    search: &mut Search,
+    beacon: &BeaconNodes,
+    spec: &ChainSpec,
+    receivers: &ResultReceivers,
+) {
+    for _ in 0..MAX_BLOCKS_PER_SLOT {
+        let Some((slot, hash)) = search.missing_payload() else { return };
+        match beacon.published_payload(slot, hash).await {
+            Ok(payload) => {
+                for found in search.payload(slot, payload.fee_recipient) {
+                    receivers.report_duty(found, spec.slot_start(slot).get());
+                }
+            }
+            Err(error) => {
+                tracing::debug!(%error, %slot, "no payload");
+                if search.payload_unanswered(slot) {
+                    tracing::warn!(%error, %slot, "cannot check the fee recipient of a block");
+                }
+                return;
+            }
         }
     }
 }
@@ -649,8 +677,8 @@ async fn read_balances(
 async fn read_payloads(balances: &mut BalanceSearch, beacon: &BeaconNodes) {
     for _ in 0..MAX_BLOCKS_PER_SLOT {
         let Some((slot, hash)) = balances.missing_payload() else { return };
-        match beacon.withdrawals(slot, hash).await {
-            Ok(withdrawals) => balances.payload(slot, &withdrawals),
+        match beacon.published_payload(slot, hash).await {
+            Ok(payload) => balances.payload(slot, &payload.withdrawals),
             Err(error) => return tracing::debug!(%error, %slot, "no payload"),
         }
     }

@@ -407,6 +407,14 @@ impl StatusTask {
 
     /// Handles a result from the history or the chain search.
     fn handle_finding(&mut self, id: ClusterId, finding: Finding, now: UnixMillis) {
+        // If this node has a record of a proposal's payload, it gets the proposal's result.
+        if let Finding::OnChain(duty, on_chain) | Finding::Unseen(duty, _, on_chain) = &finding
+            && duty.kind == DutyKind::Proposer
+        {
+            let payload = Duty { kind: DutyKind::Payload, ..*duty };
+            self.handle_finding(id, Finding::OnChain(payload, on_chain.clone()), now);
+        }
+
         let finding = match finding {
             Finding::Attested(attested) => return self.handle_attested(id, attested),
             Finding::BalancesUpdated(update) => return self.store_balances(id, *update),
@@ -471,6 +479,11 @@ impl StatusTask {
             }
             Some(DutyResult::Corrected(record) | DutyResult::Unseen(record)) => record,
         };
+        if let Some(state) = self.states.get_mut(&record.cluster)
+            && let Some(wrong) = state.check_fee_recipient(&record, now)
+        {
+            self.alerts.record_fee_event(now.get(), record.cluster, &wrong);
+        }
         if let Some(history) = &self.history
             && is_counted(&record)
         {

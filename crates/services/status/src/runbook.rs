@@ -54,6 +54,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         Steps::Refuses { reason } => now.refuses(reason),
         Steps::TooFew { needed, missing } => now.too_few(needed, missing),
         Steps::DutiesMissed => now.duties_missed(),
+        Steps::LostPayload => now.lost_payload(),
         Steps::OperatorOffline { seat, name } => now.operator_offline(seat, name),
         Steps::NoBeaconNode { is_outdated, state } => now.no_beacon_node(is_outdated, state),
         Steps::UnexpectedResponse(response) => now.unexpected_response(response),
@@ -184,6 +185,17 @@ impl Situation<'_> {
         });
         steps.push(step(text!("runbook.twoGoodDuties"), None, open(StepPlace::Misses)));
         steps
+    }
+
+    /// The steps for a block that is on chain without its payload. Only one operator publishes the
+    /// payload, so the cause may be on another operator's computer.
+    fn lost_payload(&self) -> Vec<RunbookStep> {
+        vec![
+            step(text!("runbook.findPayloadPublisher"), None, open(StepPlace::Misses)),
+            step(text!("runbook.checkPayloadUpload"), None, None),
+            self.beacon_node_step(),
+            step(text!("runbook.twoGoodDuties"), None, open(StepPlace::Misses)),
+        ]
     }
 
     /// The step for validator clients that send no selection proofs. If this node's own client is

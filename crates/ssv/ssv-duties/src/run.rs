@@ -25,8 +25,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::{
-    BeaconRequest, DutyEvent, DutyMessage, NoSignature, ProposalTerms, RequestWithDeadline,
-    SignedDuty, Stage,
+    BeaconRequest, DutyEvent, DutyMessage, NoSignature, ProposalTerms, RequestWithDeadline, Stage,
 };
 use hearth_qbft::Round;
 use hearth_types::{
@@ -114,8 +113,6 @@ pub(crate) struct DutyRunner {
     sync_messages_at: Option<UnixMillis>,
     /// When to request the duty's data from the beacon nodes.
     fetch_at: Option<UnixMillis>,
-    /// When to look up the fee recipient of a payload that another leader built.
-    payload_check_at: Option<UnixMillis>,
     /// The group signatures that are needed to fetch the duty's data: the RANDAO reveal or
     /// selection proofs. The key is the sync subcommittee for a contribution, and 0 otherwise.
     pre_consensus_signatures: BTreeMap<u64, SignatureBytes>,
@@ -131,7 +128,6 @@ pub(crate) struct DutyRunner {
     builder_partials: PartialSigContainer,
     /// The group signatures of those requests.
     builder_signatures: BTreeMap<BuilderAuth, SignatureBytes>,
-    publication: Publication,
     /// Whether this duty's outcome is tracked, so that it will be reported as a success or a miss.
     is_tracked: bool,
 }
@@ -144,17 +140,6 @@ struct PostponedSelection {
     /// Whether our partial signatures were requested when the run began, so that only combining
     /// them is postponed.
     is_signing_requested: bool,
-}
-
-/// Progress of a block and its payload. Beacon nodes accept a payload only once they have its
-/// block.
-#[derive(Debug)]
-enum Publication {
-    /// No beacon node has accepted the block. A signed payload waits for that.
-    BlockPending {
-        payload: Option<SignedDuty>,
-    },
-    BlockAccepted,
 }
 
 impl DutyRunner {
@@ -197,7 +182,6 @@ impl DutyRunner {
             postponed_selection: postponed,
             sync_messages_at: None,
             fetch_at,
-            payload_check_at: None,
             pre_consensus_signatures: BTreeMap::new(),
             own_value: None,
             accepted_decision: None,
@@ -205,7 +189,6 @@ impl DutyRunner {
             preferences: PreferencesState::default(),
             builder_partials: PartialSigContainer::default(),
             builder_signatures: BTreeMap::new(),
-            publication: Publication::BlockPending { payload: None },
             is_tracked: false,
         };
 
@@ -241,17 +224,10 @@ impl DutyRunner {
     /// The next time at which [`Self::tick`] has work to do.
     pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
         let select_at = self.postponed_selection.as_ref().map(|selection| selection.until);
-        [
-            select_at,
-            self.sync_messages_at,
-            self.fetch_at,
-            self.payload_check_at,
-            self.leader_check_at,
-            self.round_ends,
-        ]
-        .into_iter()
-        .flatten()
-        .min()
+        [select_at, self.sync_messages_at, self.fetch_at, self.leader_check_at, self.round_ends]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Moves a pending fetch forward to `now`. It's used for the beacon vote once the beacon nodes
@@ -290,9 +266,6 @@ impl DutyRunner {
 
         if take_if_due(&mut self.fetch_at, now) {
             self.fetch(results, context);
-        }
-        if take_if_due(&mut self.payload_check_at, now) {
-            self.fetch_payload_recipient(context);
         }
 
         if take_if_due(&mut self.leader_check_at, now) && self.should_skip_leader(context) {

@@ -1,31 +1,41 @@
 //! Responses of the simulated beacon nodes.
 
-use hearth_duties::{BeaconRequest, BeaconResponse};
+use hearth_duties::{BeaconRequest, Input};
 use hearth_sim::chain::ChainView;
 use hearth_types::Slot;
 
 use super::faults::BeaconNode;
-use super::{ProgramIndex, World, number_of};
+use super::{BEACON_NODE_MS, ProgramEvent, ProgramIndex, World, number_of};
 use crate::clients::{Clients, Route, syncing_response};
 
 impl World {
-    /// Returns the response of a program's beacon node, and the milliseconds by which it is late.
-    pub(super) fn answer(
+    /// Sends a request to a program's beacon node, and schedules the response. A payload first waits
+    /// for its block's import.
+    pub(super) fn send_beacon_request(
         &mut self,
         program: ProgramIndex,
+        instance: u32,
         query: BeaconRequest,
-    ) -> (BeaconResponse, u64) {
+    ) {
         let BeaconNode { number, other_head, old_history, refuses, slower_ms } =
             self.faults.beacon_node(self.now, number_of(program));
         let clients = self.clients_of(program);
-        let delay_ms = if refuses { None } else { clients.delay_ms(Route::for_request(&query)) };
-        let Some(delay_ms) = delay_ms else {
-            return (syncing_response(query), slower_ms);
-        };
         let view = ChainView { number, other_head, old_history, branch: clients.beacon_branch };
-        let response = self.chain.answer(query, view);
+        if let Some(at) = self.chain.held_until(&query, view, self.now) {
+            return self.schedule(at, program, ProgramEvent::HeldRequest { instance, query });
+        }
+
+        let delay_ms = if refuses { None } else { clients.delay_ms(Route::for_request(&query)) };
+        let response = if delay_ms.is_some() {
+            self.chain.answer(query, view, self.now)
+        } else {
+            syncing_response(query)
+        };
         self.tally.judge.see_response(program, &response);
-        (response, slower_ms + delay_ms)
+
+        let at = self.later(BEACON_NODE_MS).saturating_add(slower_ms + delay_ms.unwrap_or(0));
+        let input = Input::BeaconResponse(response);
+        self.schedule(at, program, ProgramEvent::Input { instance, input });
     }
 
     /// Shows a program the attestations in a block of its branch.

@@ -20,6 +20,8 @@ pub enum Lie {
     NextSlot,
     /// The same for a validator of another cluster.
     ForeignValidator,
+    /// A block in its short form that pays the leader. Only from Gloas on.
+    FeeRecipient,
     /// A random one of these each time, and sometimes none.
     Any,
 }
@@ -66,12 +68,18 @@ impl Lie {
                     Self::ForeignValidator => {
                         votes.insert(UNKNOWN_VALIDATOR, example);
                     }
-                    Self::Any => return None,
+                    Self::FeeRecipient | Self::Any => return None,
                 }
                 Some(AgreedValue::Attestations(votes))
             }
             AgreedValue::Block(_, proposal) if lie == Self::ForeignValidator => {
                 Some(AgreedValue::Block(UNKNOWN_VALIDATOR, proposal))
+            }
+            AgreedValue::Block(validator, proposal) if lie == Self::FeeRecipient => {
+                // The block stays the same, because only its envelope names the recipient.
+                let leader = hearth_types::ExecutionAddress::new([0xba; 20]);
+                let stolen = Proposal::minimal_gloas(spec, &proposal.header, leader).ok()?;
+                Some(AgreedValue::Block(validator, Arc::new(stolen.shortened(&spec.preset)?)))
             }
             AgreedValue::Block(validator, proposal) if lie == Self::NextSlot => {
                 let Proposal { header, fork, fee_recipient, .. } = *proposal;

@@ -7,9 +7,10 @@ use hearth_crypto::{SecretKey, threshold};
 use hearth_duties::{Cluster, ClusterValidator, LeaderMismatchPolicy};
 use hearth_obol::wire::{ConsensusCodec, ObolProtocol};
 use hearth_sim::chain::Chain;
+use hearth_testkit::Uplink;
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root, ScheduledFork,
-    Slot, Threshold, UnixMillis, ValidatorPubkey,
+    BlockSizes, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root,
+    ScheduledFork, Slot, Threshold, UnixMillis, ValidatorPubkey,
 };
 use rand::SeedableRng;
 use rand_chacha::ChaCha20Rng;
@@ -36,6 +37,10 @@ pub struct Builder {
     remembering: bool,
     all_duties: bool,
     blocks: Option<u64>,
+    block_sizes: BlockSizes,
+    upload_bits_per_second: Option<u64>,
+    /// The operators (from 1) that can't read the short form of a block.
+    needing_whole_blocks: Vec<u8>,
     reports_heads: bool,
     protocol: ObolProtocol,
     pub(super) mismatch_policy: LeaderMismatchPolicy,
@@ -123,6 +128,27 @@ impl Builder {
         self
     }
 
+    /// Sets the sizes of blocks, payloads and blobs. Default: minimal
+    #[must_use]
+    pub const fn block_sizes(mut self, sizes: BlockSizes) -> Self {
+        self.block_sizes = sizes;
+        self
+    }
+
+    /// Limits each operator's upload, so that its messages queue behind each other.
+    #[must_use]
+    pub const fn upload_mbit(mut self, mbit_per_second: u64) -> Self {
+        self.upload_bits_per_second = Some(mbit_per_second * 1_000_000);
+        self
+    }
+
+    /// Lets an operator (from 1) run a version that can't read the short form of a block.
+    #[must_use]
+    pub fn needing_whole_blocks(mut self, number: u8) -> Self {
+        self.needing_whole_blocks.push(number);
+        self
+    }
+
     /// Lets the beacon nodes report each new block, at another time to each operator. The operators
     /// can then attest early.
     #[must_use]
@@ -183,6 +209,9 @@ impl World {
             remembering: false,
             all_duties: false,
             blocks: None,
+            block_sizes: BlockSizes::default(),
+            upload_bits_per_second: None,
+            needing_whole_blocks: Vec::new(),
             reports_heads: false,
             protocol,
             mismatch_policy: LeaderMismatchPolicy::default(),
@@ -211,7 +240,7 @@ impl World {
                 of.push((pubkey, share));
             }
         }
-        let chain = Chain::new(spec, groups);
+        let chain = Chain::new(spec, groups).with_block_sizes(plan.block_sizes);
         let chain = match plan.blocks {
             _ if plan.all_duties => chain.with_all_duties(),
             Some(slots) => chain.with_blocks_every(slots),
@@ -227,6 +256,9 @@ impl World {
             (*behaviour == Behaviour::Honest).then_some(*me)
         };
         let gullible: Vec<OperatorIndex> = programs.iter().filter_map(runs_hearth).collect();
+        let short_form_readers: BTreeSet<OperatorIndex> = OperatorIndex::all(plan.operators)
+            .filter(|operator| !plan.needing_whole_blocks.contains(&operator.share().get()))
+            .collect();
         for (me, behaviour, slot) in &programs {
             let Some((key, shares)) = keys.get(me.position()).zip(shares.get(me.position())) else {
                 continue;
@@ -246,6 +278,7 @@ impl World {
                 remembering: plan.remembering,
                 alone: programs.iter().filter(|(of, ..)| *of == me).count() == 1,
                 gullible: gullible.clone(),
+                short_form_readers: short_form_readers.clone(),
             }));
             starts.push(spec.slot_start(Slot::new(*slot)));
         }
@@ -270,6 +303,10 @@ impl World {
             reports: Vec::new(),
             drills: Drills::default(),
             traffic: Traffic::default(),
+            uplinks: match plan.upload_bits_per_second {
+                Some(rate) => vec![Uplink::new(rate); members.len()],
+                None => Vec::new(),
+            },
             members,
         };
         for (program, at) in starts.into_iter().enumerate() {

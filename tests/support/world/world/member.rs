@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{SecretKey, Verified};
 use hearth_duties::{
-    BeaconResponse, CheckReply, CheckRequest, Cluster, ConsensusDraft, ConsensusGuard,
-    ConsensusMessage, Digest, DutyEvent, Input, LeaderMismatchPolicy, NoSignature, Output,
-    PartialSet, PeerSignature, Round, SignReply, SignRequest, Signable, Workflow,
+    AgreedValue, BeaconResponse, CheckReply, CheckRequest, Cluster, ConsensusDraft, ConsensusGuard,
+    ConsensusMessage, Digest, DutyEvent, DutyProtocol as _, Input, LeaderMismatchPolicy,
+    NoSignature, Output, PartialSet, PeerSignature, Round, SignReply, SignRequest, Signable,
+    Workflow,
 };
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, partial};
@@ -16,8 +17,8 @@ use hearth_obol_node::signing_gate::{ClockReading, SigningGateScheduler};
 use hearth_qbft::MessageKind;
 use hearth_slashing::SigningReadiness;
 use hearth_types::{
-    AttestationData, ChainSpec, Duty, DutyKind, OperatorIndex, Slot, UnixMillis, ValidatorPubkey,
-    unsigned_attestation,
+    AttestationData, BlockForm, ChainSpec, Duty, DutyKind, OperatorIndex, Slot, UnixMillis,
+    ValidatorPubkey, unsigned_attestation,
 };
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;
@@ -55,6 +56,8 @@ pub(super) struct MemberConfig<'a> {
     pub(super) alone: bool,
     /// Operators that accept proofs of a lying leader.
     pub(super) gullible: Vec<OperatorIndex>,
+    /// The operators that can read the short form of a block.
+    pub(super) short_form_readers: BTreeSet<OperatorIndex>,
 }
 
 /// Program of one operator.
@@ -81,6 +84,7 @@ pub(super) struct Member {
     instance: u32,
     decisions: Vec<(Duty, Digest)>,
     tricks: Tricks,
+    short_form_readers: BTreeSet<OperatorIndex>,
 }
 
 impl Member {
@@ -97,6 +101,7 @@ impl Member {
             remembering,
             alone,
             gullible,
+            short_form_readers,
         } = config;
         Self {
             record: Record::new(spec, shares),
@@ -118,6 +123,7 @@ impl Member {
             instance: 0,
             decisions: Vec::new(),
             tricks: Tricks::new(gullible),
+            short_form_readers,
         }
     }
 
@@ -217,7 +223,10 @@ impl Member {
         let instance = InstanceId { started: moment.now, number: [0; 16] };
         self.detector = (!self.alone && self.is_remembering())
             .then(|| DuplicateDetector::new(instance, epochs.max(QUIET_MS)));
-        let workflow = Workflow::new(self.cluster.clone(), self.spec.clone(), self.protocol);
+        let mut workflow = Workflow::new(self.cluster.clone(), self.spec.clone(), self.protocol);
+        if self.reads_short_form() {
+            workflow.set_short_form_readers(&self.short_form_readers);
+        }
         let follows = self.behaviour.supports_everything();
         let workflow = if follows {
             workflow.with_mismatch_policy(LeaderMismatchPolicy::Follow).with_builder_blocks(true)
@@ -273,6 +282,9 @@ impl Member {
             |reason: String| vec![Output::Report(DutyEvent::Misbehaved { operator: from, reason })];
         match frame {
             Frame::Consensus(bytes) => match memo.decode(&self.consensus, bytes, gate) {
+                Ok(message) if !self.reads_short_form() && self.needs_short_form(&message) => {
+                    Vec::new()
+                }
                 Ok(message) => {
                     self.detect_duplicate(now, &message);
                     let support = self.support(&message);
@@ -289,6 +301,20 @@ impl Member {
             },
             Frame::HistoryQuery(_) | Frame::HistoryReply(_) | Frame::Connected => Vec::new(),
         }
+    }
+
+    fn reads_short_form(&self) -> bool {
+        self.short_form_readers.contains(&self.cluster.me)
+    }
+
+    /// Whether a message has a short block, or names a block that it leaves out.
+    fn needs_short_form(&self, message: &ConsensusMessage) -> bool {
+        let is_short = |value| {
+            let decoded = self.protocol.decode_value(&self.spec, message.duty, value);
+            matches!(decoded, Ok(AgreedValue::Block(_, block)) if block.form() == BlockForm::Short)
+        };
+        let names_value = message.message.signed.vote.value.is_some();
+        (names_value && message.values.is_empty()) || message.values.iter().any(is_short)
     }
 
     fn detect_duplicate(&mut self, now: UnixMillis, message: &ConsensusMessage) {

@@ -304,7 +304,7 @@ export class World {
       is_committee: cluster.isCommittee ?? false,
       for_customers: cluster.forCustomers ?? false,
       asks_disclosure: cluster.asksDisclosure ?? false,
-      gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false },
+      gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false, need_whole_blocks: [] },
       budget: null,
       ...(cluster.shared && { shared: cluster.shared.view() }),
       deposit: depositOf(cluster, cluster.validators.map(pubkeyOf)),

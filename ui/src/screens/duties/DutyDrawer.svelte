@@ -67,8 +67,13 @@
     ];
 
     // A block has no inclusion delay: it is in its slot or missing.
-    if (duty.on_chain !== null && duty.kind !== "proposer")
+    if (duty.on_chain !== null && duty.kind !== "proposer" && duty.kind !== "payload")
       list.push({ term: t("drawer.delay"), gloss: t("gloss.inclusionDelay"), value: formatDelays(duty.on_chain) });
+    const payload = duty.on_chain?.payload;
+    if (payload?.included === true) {
+      const address = payload.fee_recipient;
+      list.push({ term: t("drawer.paid"), value: address ?? t("drawer.paidUnknown"), mono: address !== null });
+    }
     if (network !== null) {
       // The epoch goes right after the slot.
       list.splice(1, 0, {

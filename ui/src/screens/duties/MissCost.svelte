@@ -4,6 +4,7 @@
   import { t } from "../../lib/messages";
   import { estimate } from "../../lib/money";
   import { useApp } from "../../model/app.svelte";
+  import { hasLostPayload } from "../../model/chain";
   import { familyOf } from "../../model/timeline";
 
   /** Says what a missed duty cost. If no amount can be estimated, it describes the cost in general terms. */
@@ -33,7 +34,9 @@
 </script>
 
 <p class="small">
-  {#if node.view?.node.lacks_finality === true}
+  {#if hasLostPayload(duty)}
+    {t("outcome.costPayload")}
+  {:else if node.view?.node.lacks_finality === true}
     {t("outcome.leak")}
   {:else if gwei !== null && coin !== null}
     {t("earnings.missCost", { amount: estimate(gwei, coin) })}

@@ -6,7 +6,7 @@
   import RawDetails from "../../components/RawDetails.svelte";
   import { t } from "../../lib/messages";
   import { grouped } from "../../lib/format";
-  import { chainVerdict, markOf, worstDelay } from "../../model/chain";
+  import { chainVerdict, hasLostPayload, markOf, payloadVerdict, worstDelay } from "../../model/chain";
   import { unreachable } from "../../lib/unreachable";
   import { stageWord } from "../../model/words";
   import { formOf } from "./form";
@@ -23,10 +23,11 @@
   const outcome = $derived(duty.outcome);
   const mark = $derived(markOf(duty));
   const inclusion = $derived(chainVerdict(duty));
-  const isProposal = $derived(duty.kind === "proposer");
+  const isProposal = $derived(duty.kind === "proposer" || duty.kind === "payload");
 
   const headline = $derived.by(() => {
     if (outcome.kind === "waiting") return t("outcome.waiting");
+    if (hasLostPayload(duty)) return t("outcome.payloadLost");
     if (outcome.kind === "missed" && mark === "missed") return t("outcome.missed", { stage: stageWord(outcome.stage) });
     if (mark === "waiting") return t("outcome.unsent");
     if (mark === "missed") return inclusion.kind === "absent" ? t("outcome.absent") : t("outcome.partly");
@@ -35,6 +36,9 @@
   });
 
   const inclusionText = $derived.by(() => {
+    const payload = duty.on_chain?.payload;
+    if (payload !== undefined) return t(`chain.payload.${payloadVerdict(payload)}`);
+
     switch (inclusion.kind) {
       case "unknown":
         return duty.kind === "attester" || duty.kind === "sync_message" || isProposal

@@ -58,6 +58,8 @@ pub(super) struct ActiveDuty {
     pub(super) own_payload_status: Option<PayloadStatus>,
     /// Attestation data that the operators agreed on.
     pub(super) agreed_attestation_data: Option<AttestationData>,
+    /// The block from our own beacon node, with its payload and blobs.
+    pub(super) own_block: Option<Arc<Proposal>>,
     /// The block that the operators agreed on. We prefer it to the copy that comes with a peer's
     /// partial signature, because a block's signature doesn't cover its blobs and some other parts,
     /// which the peer could have changed.
@@ -65,9 +67,6 @@ pub(super) struct ActiveDuty {
     /// The block that we submitted, with its signature. It may have been submitted before we knew
     /// the decision.
     pub(super) submitted_block: Option<(Arc<Proposal>, SignatureBytes)>,
-    /// The group signature of the execution payload envelope, which waits here until a beacon node
-    /// has the block.
-    pub(super) payload_signature: Option<SignatureBytes>,
     /// When the latest proposal of a leader arrived.
     pub(super) proposal_received_at: Option<UnixMillis>,
     /// Our PREPARE vote for the leader's proposal, while the proposal is being checked.
@@ -225,7 +224,7 @@ impl<D: DutyProtocol> Workflow<D> {
             .collect()
     }
 
-    /// The block that the operators agreed on for a slot.
+    /// The block that the operators agreed on for a slot, with its payload if we hold it.
     pub fn agreed_block(&self, slot: Slot) -> Option<Arc<Proposal>> {
         self.active_duties.get(&Duty { slot, kind: DutyKind::Proposer })?.block.clone()
     }
@@ -279,9 +278,9 @@ impl<D: DutyProtocol> Workflow<D> {
             own_head: None,
             own_payload_status: None,
             agreed_attestation_data: None,
+            own_block: None,
             block,
             submitted_block: None,
-            payload_signature: None,
             proposal_received_at: None,
             pending_prepare: None,
             being_signed: Vec::new(),
@@ -398,10 +397,6 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// Wraps up a duty that has expired, and drops its state.
     pub(super) fn expire_duty(&mut self, duty: Duty, out: &mut Vec<Output>) {
-        if duty.kind == DutyKind::Proposer {
-            // If the payload is still waiting for the block to be accepted, submit it anyway.
-            self.publish_payload(duty.slot, out);
-        }
         if duty.kind == DutyKind::BuilderRegistration {
             self.notify_builders(duty, out);
         }

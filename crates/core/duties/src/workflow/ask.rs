@@ -249,7 +249,10 @@ impl<D: DutyProtocol> Workflow<D> {
 
         let is_from_builder = proposal.as_ref().is_ok_and(|proposal| proposal.is_from_builder());
         match proposal.and_then(|proposal| self.check_own_block(slot, &proposer, proposal)) {
-            Ok(value) => self.propose(now, duty, &value, out),
+            Ok(block) => {
+                let value = AgreedValue::Block(proposer.pubkey, self.hold_own_block(duty, block));
+                self.propose(now, duty, &value, out);
+            }
             Err(failure) => {
                 // If we rejected a builder's block, we can still get a local one. Clearing
                 // this flag lets the call below ask once more, without builders.
@@ -265,25 +268,25 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// Checks a block from our own beacon node, and returns it as the value to propose.
+    /// Checks a block from our own beacon node, and returns it if we may propose it.
     fn check_own_block(
         &self,
         slot: Slot,
         proposer: &ProposerDuty,
         proposal: Arc<Proposal>,
-    ) -> Result<AgreedValue, BeaconFailure> {
+    ) -> Result<Arc<Proposal>, BeaconFailure> {
         let header = proposal.header;
         if header.slot != slot || header.proposer_index != proposer.validator_index {
             return Err(BeaconFailure::Unusable("the block has another slot or proposer".into()));
         }
 
-        let value = AgreedValue::Block(proposer.pubkey, proposal);
+        let value = AgreedValue::Block(proposer.pubkey, Arc::clone(&proposal));
 
         // Other operators' blocks may still pay the previous fee recipient, but ours may not.
         let rules = PaymentRules { allows_previous_recipient: false, ..self.payment_rules(slot) };
         match sign::payment_violation(&self.spec, &self.cluster, rules, &value) {
             Some(violation) => Err(BeaconFailure::Unusable(violation)),
-            None => Ok(value),
+            None => Ok(proposal),
         }
     }
 

@@ -47,7 +47,8 @@ impl<D> Workflow<D> {
         // Exits are exempt because this node's operator has asked for them. Blocks are exempt too.
         // An upcoming block ends the drill, but its RANDAO reveal is only requested once, as soon
         // as the block is known, so that request must not be dropped.
-        if matches!(duty.kind, DutyKind::Exit | DutyKind::Randao | DutyKind::Proposer) {
+        use DutyKind::{Exit, Payload, Proposer, Randao};
+        if matches!(duty.kind, Exit | Randao | Proposer | Payload) {
             return false;
         }
         self.silent_from.is_some_and(|from| duty.slot >= from)

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use hearth_types::{
     Duty, DutyKind, OperatorIndex, PayloadAttestationMessage, Proposal, ShareIndex, SignedObject,
-    SingleAttestation, Slot, SyncCommitteeMessage, UnixMillis,
+    SingleAttestation, SyncCommitteeMessage, UnixMillis,
 };
 
 use super::active_duty::{ActiveDuty, aggregation_prepared_by, needs_submission};
@@ -34,16 +34,12 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        if duty.kind == DutyKind::Payload {
-            active.payload_signature = group_signatures.first().map(|signed| signed.signature);
 
-            // Beacon nodes only accept the payload once they have its block.
-            let block_duty = self.active_duties.get(&Duty { kind: DutyKind::Proposer, ..duty });
-            let is_block_pending =
-                block_duty.is_some_and(|active| active.progress.accepted_count == 0);
-            if !is_block_pending {
-                self.publish_payload(duty.slot, out);
-            }
+        // Only an operator that holds the payload can publish it. The others have done their part,
+        // and the chain will show whether the payload arrived.
+        let holds_payload = active.block.as_ref().is_some_and(|block| block.has_whole_envelope());
+        if duty.kind == DutyKind::Payload && !holds_payload {
+            active.progress.accepted_count += group_signatures.len();
             return;
         }
 
@@ -59,18 +55,6 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// Submits the execution payload envelope of a block, if it is signed. Beacon nodes accept it
-    /// once they have the block.
-    pub(super) fn publish_payload(&mut self, slot: Slot, out: &mut Vec<Output>) {
-        let duty = Duty { slot, kind: DutyKind::Payload };
-        let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        let Some(signature) = active.payload_signature.take() else { return };
-        let Some(block) = active.block.clone() else { return };
-        let until = self.protocol.duty_deadline(&self.spec, duty).unwrap_or(active.due);
-        let query = BeaconRequest::Submit { duty, finished: SignedDuty::Payload(block, signature) };
-        out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
-    }
-
     /// Stores the block that the operators agreed on. We may already have submitted a peer's copy
     /// that has the same header but other contents, and in that case we submit the agreed block
     /// too.
@@ -82,7 +66,18 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        active.block = Some(Arc::clone(agreed));
+
+        // If the decided envelope is that of our own block, we hold the payload, whoever led.
+        let envelope_root = |block: &Proposal| block.payload.map(|payload| payload.root);
+        active.block = match active.own_block.take() {
+            Some(own)
+                if agreed.payload.is_some() && envelope_root(&own) == envelope_root(agreed) =>
+            {
+                Some(own)
+            }
+            _ => Some(Arc::clone(agreed)),
+        };
+
         if let Some((submitted, signature)) = &active.submitted_block
             && submitted.header == agreed.header
             && submitted != agreed
@@ -115,12 +110,9 @@ impl<D: DutyProtocol> Workflow<D> {
                 progress.accepted_after_ms = Some(after_ms);
                 out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
 
-                // The payload waits for the block, and sync committee messages may wait for the
-                // attestation.
-                match duty.kind {
-                    DutyKind::Proposer => self.publish_payload(duty.slot, out),
-                    DutyKind::Attester => self.sign_sync_messages(now, duty.slot, out),
-                    _ => {}
+                // Sync committee messages may be waiting for the attestation.
+                if duty.kind == DutyKind::Attester {
+                    self.sign_sync_messages(now, duty.slot, out);
                 }
             }
             Err(failure) => {
@@ -465,6 +457,13 @@ impl ActiveDuty {
                     let agreed = self.block.clone().unwrap_or(proposal);
                     return Some(SignedDuty::Block(agreed, signature));
                 }
+                DutyMessage::Payload { root, .. } => {
+                    let block = self.block.clone()?;
+                    if block.payload?.root != root {
+                        return None;
+                    }
+                    return Some(SignedDuty::Payload(block, signature));
+                }
                 DutyMessage::Aggregate(signed) => {
                     aggregates
                         .push(SignedObject { message: Arc::unwrap_or_clone(signed), signature });
@@ -476,8 +475,7 @@ impl ActiveDuty {
                 DutyMessage::Preferences(message) => {
                     return Some(SignedDuty::Preferences(SignedObject { message, signature }));
                 }
-                DutyMessage::Payload { .. }
-                | DutyMessage::BuilderAuth(_)
+                DutyMessage::BuilderAuth(_)
                 | DutyMessage::Registration(_)
                 | DutyMessage::Randao { .. }
                 | DutyMessage::Selection { .. }

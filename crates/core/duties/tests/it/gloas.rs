@@ -62,7 +62,7 @@ fn before_proposal_in(slots: &[u64], terms: ProposalTerms) -> (Operator, Vec<Out
 }
 
 /// The same when the proposal has begun. Operator 2 leads it.
-fn proposing() -> Operator {
+pub(crate) fn proposing() -> Operator {
     let (mut operator, _) = before_proposal(ProposalTerms::default());
     let _started = operator.start_slot(SLOT);
     let _begun = operator.fire(Alarm::Due(duty_of_kind(DutyKind::Proposer)));

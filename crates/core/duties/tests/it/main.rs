@@ -11,6 +11,7 @@ mod exits;
 mod fee_recipient;
 mod freshness;
 mod gloas;
+mod payload;
 mod properties;
 mod schedule;
 mod selection;

@@ -14,10 +14,10 @@ use hearth_duties::{
 };
 use hearth_qbft::{Message, MessageKind, Vote, VoteWithProof};
 use hearth_types::{
-    AttestationData, AttesterDuty, ChainSpec, Checkpoint, CommitteeIndex, Duty, DutyKind, Epoch,
-    ExecutionAddress, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Proposal, Root,
-    ScheduledFork, ShareIndex, SignatureBytes, SigningRoot, SingleAttestation, Slot, Threshold,
-    UnixMillis, ValidatorIndex, ValidatorPubkey, unsigned_attestation,
+    AttestationData, AttesterDuty, BlockForm, ChainSpec, Checkpoint, CommitteeIndex, Duty,
+    DutyKind, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, OperatorIndex,
+    Proposal, Root, ScheduledFork, ShareIndex, SignatureBytes, SigningRoot, SingleAttestation,
+    Slot, Threshold, UnixMillis, ValidatorIndex, ValidatorPubkey, unsigned_attestation,
 };
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
@@ -93,7 +93,11 @@ impl DutyProtocol for Plain {
         let attestations = match value {
             AgreedValue::Attestations(attestations) => attestations,
             AgreedValue::Block(key, proposal) => {
-                let blinded = [u8::from(proposal.blinded) + u8::from(proposal.lacks_payload)];
+                let blinded = match proposal.form() {
+                    BlockForm::Short => [SHORT_BLOCK],
+                    BlockForm::Full if proposal.payload.is_some() => [BLOCK_WITH_ENVELOPE],
+                    _ => [u8::from(proposal.blinded) + u8::from(proposal.lacks_payload)],
+                };
                 return raw_value(&[&key.as_bytes()[..], &blinded, &proposal.bytes].concat());
             }
             AgreedValue::PayloadAttestations(votes) => {
@@ -119,9 +123,17 @@ impl DutyProtocol for Plain {
             if block.is_empty() {
                 return Err(MalformedValue { duty, reason: "another form".into() });
             }
-            let proposal = Proposal::read(spec, ForkName::Fulu, false, block.into()).unwrap();
-            let proposal =
-                Proposal { fork, blinded: *blinded > 0, lacks_payload: *blinded == 2, ..proposal };
+            let read = |fork, form| Proposal::read_form(spec, fork, form, block.into()).unwrap();
+            let proposal = match *blinded {
+                SHORT_BLOCK => read(fork, BlockForm::Short),
+                BLOCK_WITH_ENVELOPE => read(fork, BlockForm::Full),
+                _ => Proposal {
+                    fork,
+                    blinded: *blinded > 0,
+                    lacks_payload: *blinded == 2,
+                    ..read(ForkName::Fulu, BlockForm::Full)
+                },
+            };
             return Ok(AgreedValue::Block(ValidatorPubkey::new(*key), proposal.into()));
         }
         if duty.kind == DutyKind::PayloadAttestation {
@@ -137,6 +149,10 @@ impl DutyProtocol for Plain {
 }
 
 /// A value of any bytes.
+// How `Plain` marks real Gloas blocks. All others are Fulu blocks with changed flags.
+const BLOCK_WITH_ENVELOPE: u8 = 3;
+const SHORT_BLOCK: u8 = 4;
+
 pub(crate) fn raw_value(bytes: &[u8]) -> Value {
     Value { digest: Digest(k1::keccak256(bytes)), bytes: bytes.into() }
 }

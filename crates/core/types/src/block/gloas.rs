@@ -114,41 +114,76 @@ static BODY: Shape = Progressive(&Container(&[
 ]));
 pub(super) static BLOCK: Shape = block!(&BODY);
 pub(super) static SIGNED_BLOCK: Shape = Container(&[("message", &BLOCK), ("signature", &B96)]);
-static PAYLOAD: Shape = Progressive(&Container(&[
-    ("parent_hash", &B32),
-    ("fee_recipient", &B20),
-    ("state_root", &B32),
-    ("receipts_root", &B32),
-    ("logs_bloom", &Bytes(256)),
-    ("prev_randao", &B32),
-    ("block_number", &U64),
-    ("gas_limit", &U64),
-    ("gas_used", &U64),
-    ("timestamp", &U64),
-    ("extra_data", &ByteList(32)),
-    ("base_fee_per_gas", &Number(32)),
-    ("block_hash", &B32),
-    ("transactions", &progressive_list!(&Progressive(&ByteList(1 << 30)), Is(1 << 20))),
-    ("withdrawals", &progressive_list!(&WITHDRAWAL, Of(|preset| preset.withdrawals))),
-    ("blob_gas_used", &U64),
-    ("excess_blob_gas", &U64),
-    ("block_access_list", &Progressive(&ByteList(1 << 30))),
-    ("slot_number", &U64),
-]));
-pub(super) static ENVELOPE: Shape = Progressive(&Container(&[
-    ("payload", &PAYLOAD),
-    ("execution_requests", &EXECUTION_REQUESTS),
-    ("builder_index", &U64),
-    ("beacon_block_root", &B32),
-    ("parent_beacon_block_root", &B32),
-]));
+
+/// Builds the shape of an execution payload around the shapes of its large fields.
+macro_rules! payload {
+    ($transactions:expr, $withdrawals:expr, $block_access_list:expr $(,)?) => {
+        Progressive(&Container(&[
+            ("parent_hash", &B32),
+            ("fee_recipient", &B20),
+            ("state_root", &B32),
+            ("receipts_root", &B32),
+            ("logs_bloom", &Bytes(256)),
+            ("prev_randao", &B32),
+            ("block_number", &U64),
+            ("gas_limit", &U64),
+            ("gas_used", &U64),
+            ("timestamp", &U64),
+            ("extra_data", &ByteList(32)),
+            ("base_fee_per_gas", &Number(32)),
+            ("block_hash", &B32),
+            ("transactions", $transactions),
+            ("withdrawals", $withdrawals),
+            ("blob_gas_used", &U64),
+            ("excess_blob_gas", &U64),
+            ("block_access_list", $block_access_list),
+            ("slot_number", &U64),
+        ]))
+    };
+}
+
+/// Builds the shape of an envelope around the shapes of its payload and execution requests.
+macro_rules! envelope {
+    ($payload:expr, $execution_requests:expr) => {
+        Progressive(&Container(&[
+            ("payload", $payload),
+            ("execution_requests", $execution_requests),
+            ("builder_index", &U64),
+            ("beacon_block_root", &B32),
+            ("parent_beacon_block_root", &B32),
+        ]))
+    };
+}
+
+/// Builds the shape of a block with its envelope, KZG proofs and blobs.
+macro_rules! contents {
+    ($envelope:expr) => {
+        Container(&[
+            ("block", &BLOCK),
+            ("execution_payload_envelope", $envelope),
+            ("kzg_proofs", &List(&B48, Is(33_554_432))),
+            ("blobs", &List(&Bytes(131_072), Is(4_096))),
+        ])
+    };
+}
+
+pub(super) static PAYLOAD: Shape = payload!(
+    &progressive_list!(&Progressive(&ByteList(1 << 30)), Is(1 << 20)),
+    &progressive_list!(&WITHDRAWAL, Of(|preset| preset.withdrawals)),
+    &Progressive(&ByteList(1 << 30)),
+);
+pub(super) static ENVELOPE: Shape = envelope!(&PAYLOAD, &EXECUTION_REQUESTS);
 /// Block with its payload, as returned by a beacon node that built both.
-pub(super) static CONTENTS: Shape = Container(&[
-    ("block", &BLOCK),
-    ("execution_payload_envelope", &ENVELOPE),
-    ("kzg_proofs", &List(&B48, Is(33_554_432))),
-    ("blobs", &List(&Bytes(131_072), Is(4_096))),
-]);
+pub(super) static CONTENTS: Shape = contents!(&ENVELOPE);
+
+// A field's root can stand in for the field, so these envelopes have the root of the whole one.
+
+static SHORT_PAYLOAD: Shape = payload!(&B32, &B32, &B32);
+/// The short form that the operators of an Obol cluster agree on. Its lists must be empty.
+pub(super) static SHORT_CONTENTS: Shape = contents!(&envelope!(&SHORT_PAYLOAD, &B32));
+/// The envelope as an SSV committee knows it, with only the root of the payload.
+pub(super) static REDUCED_ENVELOPE: Shape = envelope!(&B32, &B32);
+
 pub(super) static SIGNED_ENVELOPE: Shape =
     Container(&[("message", &ENVELOPE), ("signature", &B96)]);
 pub(super) static SIGNED_ENVELOPE_CONTENTS: Shape = Container(&[

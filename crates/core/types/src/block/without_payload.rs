@@ -2,20 +2,14 @@
 //! This lets operators agree on a block while only the node that built it holds the payload.
 
 use super::{BLOCK, BLOCK_CONTENTS, BODY, PAYLOAD, gloas};
-use crate::Shape::{Bytes, Container, Number, Progressive};
+use crate::Shape::Bytes;
 use crate::shape::join;
-use crate::{ForkName, Part, Preset, Proposal, Root, Shape, ShapeError};
+use crate::{
+    EnvelopeForm, ExecutionPayloadEnvelope, ForkName, Part, Preset, Proposal, Root, Shape,
+    ShapeError,
+};
 
 static ROOT: Shape = Bytes(32);
-/// Envelope whose payload and requests are reduced to roots. It has the hash-tree-root of the full
-/// envelope.
-static REDUCED_ENVELOPE: Shape = Progressive(&Container(&[
-    ("payload", &ROOT),
-    ("execution_requests", &ROOT),
-    ("builder_index", &Number(8)),
-    ("beacon_block_root", &ROOT),
-    ("parent_beacon_block_root", &ROOT),
-]));
 
 impl Proposal {
     /// Encodes the blinded block, which has the same root but no transactions or blobs. From Gloas
@@ -31,6 +25,21 @@ impl Proposal {
         replace_fields(&BLOCK, preset, block, &|name, part| match name {
             "body" => Ok(Some((&BODY, blind_body(preset, part)?))),
             _ => Ok(None),
+        })
+    }
+
+    /// Returns the same proposal with an [`EnvelopeForm::Short`] envelope, and without its proofs
+    /// and blobs. Returns `None` unless it has a whole envelope.
+    pub fn shortened(&self, preset: &Preset) -> Option<Self> {
+        let root = self.payload?.root;
+        let whole = gloas::CONTENTS.part(preset, &self.bytes, "execution_payload_envelope").ok()?;
+        let (block, Some(_)) = self.block_and_envelope() else { return None };
+
+        let envelope = short_envelope(preset, whole).ok()?;
+        Some(Self {
+            payload: Some(ExecutionPayloadEnvelope { root, form: EnvelopeForm::Short }),
+            bytes: Self::with_payload(block, &envelope).into(),
+            ..*self
         })
     }
 
@@ -59,7 +68,7 @@ impl Proposal {
             block.as_bytes(),
             parent.as_bytes(),
         ];
-        REDUCED_ENVELOPE.root(preset, &fields.concat())
+        gloas::REDUCED_ENVELOPE.root(preset, &fields.concat())
     }
 }
 
@@ -74,9 +83,28 @@ fn blind_body(preset: &Preset, body: Part<'_>) -> Result<Vec<u8>, ShapeError> {
 /// Encodes an execution payload with roots in place of its transactions and withdrawals.
 fn payload_header(preset: &Preset, payload: Part<'_>) -> Result<Vec<u8>, ShapeError> {
     replace_fields(&PAYLOAD, preset, payload, &|name, part| match name {
-        "transactions" | "withdrawals" => Ok(Some((&ROOT, part.root(preset)?.as_bytes().to_vec()))),
+        "transactions" | "withdrawals" => root_in_place_of(preset, part),
         _ => Ok(None),
     })
+}
+
+/// Encodes an envelope with roots in place of all fields that grow with the block's transactions.
+fn short_envelope(preset: &Preset, envelope: Part<'_>) -> Result<Vec<u8>, ShapeError> {
+    let short_payload = |payload: Part<'_>| {
+        replace_fields(&gloas::PAYLOAD, preset, payload, &|name, part| match name {
+            "transactions" | "withdrawals" | "block_access_list" => root_in_place_of(preset, part),
+            _ => Ok(None),
+        })
+    };
+    replace_fields(&gloas::ENVELOPE, preset, envelope, &|name, part| match name {
+        "payload" => Ok(Some((&gloas::PAYLOAD, short_payload(part)?))),
+        "execution_requests" => root_in_place_of(preset, part),
+        _ => Ok(None),
+    })
+}
+
+fn root_in_place_of(preset: &Preset, field: Part<'_>) -> Replacement {
+    Ok(Some((&ROOT, field.root(preset)?.as_bytes().to_vec())))
 }
 
 /// The shape and bytes that replace a field, or `None` to keep the field as it is.
@@ -90,10 +118,8 @@ fn replace_fields(
     container: Part<'_>,
     replace: &dyn Fn(&str, Part<'_>) -> Replacement,
 ) -> Result<Vec<u8>, ShapeError> {
-    let Container(fields) = shape else { return Err(ShapeError { what: "block" }) };
-
     let mut parts = Vec::new();
-    for (name, field_shape) in *fields {
+    for (name, field_shape) in shape.fields() {
         let part = container.part(preset, name)?;
         match replace(name, part)? {
             Some(replacement) => parts.push(replacement),

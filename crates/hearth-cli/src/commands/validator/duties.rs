@@ -8,8 +8,9 @@ use clap::Args;
 use hearth_api::alerts::{Alert, Severity};
 use hearth_api::commands::AlertsRequest;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
-use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
+use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, PayloadOnChain, Trace};
 use hearth_api::view::ClusterView;
+use hearth_types::typed::checksum_address;
 use hearth_types::{DutyKind, ValidatorIndex};
 
 use crate::commands::status::alert_lines;
@@ -182,7 +183,10 @@ fn on_chain(record: &DutyRecord) -> String {
     let found = on_chain.delays.iter().flatten().count();
     let all = on_chain.delays.len();
 
-    if record.kind == DutyKind::Proposer {
+    if let Some(payload) = on_chain.payload {
+        return format!("{BEFORE}{}", describe_payload(payload));
+    }
+    if matches!(record.kind, DutyKind::Proposer | DutyKind::Payload) {
         let has = if found > 0 {
             "included on chain"
         } else {
@@ -203,6 +207,25 @@ fn on_chain(record: &DutyRecord) -> String {
         (found, _) if found == all => format!("{BEFORE}included {after}"),
         (found, true) => format!("{BEFORE}INCLUDED FOR ONLY {found} of {all} ({after})"),
         (found, false) => format!("{BEFORE}included for {found} of {all} so far ({after})"),
+    }
+}
+
+/// Describes a block that is on chain by what became of its payload.
+fn describe_payload(payload: PayloadOnChain) -> String {
+    let paid = match payload.fee_recipient {
+        Some(address) => format!("fees paid to {}", checksum_address(&address)),
+        None => "fee recipient unknown".to_owned(),
+    };
+    match (payload.included, payload.from_builder) {
+        (None, _) => "block included on chain; no result for its payload yet".to_owned(),
+        (Some(true), false) => format!("included on chain; {paid}"),
+        (Some(true), true) => format!("included on chain with a builder's payload; {paid}"),
+        (Some(false), false) => {
+            "PAYLOAD LOST: the block is on chain, but it earned no fees".to_owned()
+        }
+        (Some(false), true) => {
+            "included on chain, but the builder didn't deliver its payload".to_owned()
+        }
     }
 }
 
@@ -233,6 +256,20 @@ fn times(trace: &Trace) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_self_built_payload_is_shown_as_lost() {
+        for (from_builder, included, expected) in [
+            (false, None, "no result for its payload yet"),
+            (false, Some(true), "fee recipient unknown"),
+            (false, Some(false), "PAYLOAD LOST"),
+            (true, Some(false), "the builder didn't deliver"),
+        ] {
+            let text =
+                describe_payload(PayloadOnChain { from_builder, included, fee_recipient: None });
+            assert!(text.contains(expected), "{text}");
+        }
+    }
 
     #[test]
     fn alert_covers_the_duties_from_shortly_before_its_start_to_its_end() {

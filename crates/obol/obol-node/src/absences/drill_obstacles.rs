@@ -248,6 +248,7 @@ mod tests {
                 best: Some(1),
                 settled: true,
                 network: None,
+                payload: None,
             }),
         };
         let duties =

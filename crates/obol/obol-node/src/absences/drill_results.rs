@@ -194,6 +194,7 @@ mod tests {
                 best: Some(1),
                 settled: true,
                 network: None,
+                payload: None,
             }),
         }
     }

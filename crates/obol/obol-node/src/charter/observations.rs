@@ -268,6 +268,7 @@ mod tests {
                 best: Some(1),
                 settled: true,
                 network,
+                payload: None,
             }),
         }
     }

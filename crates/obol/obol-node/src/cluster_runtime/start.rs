@@ -16,6 +16,7 @@ use hearth_monitor::Services;
 use hearth_monitor::inclusion::ChainListener;
 use hearth_monitor::status::{ClusterEvent, OwnChain, PlannedStart, ViewPart};
 use hearth_monitor::{NodeEvent, Observer};
+use hearth_obol::wire::payload_exchange::{PAYLOAD_FRAME_BYTES, PAYLOAD_PROTOCOL};
 use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL};
 use hearth_obol::wire::signing_history::{LEDGER_PROTOCOL, signing_history_frame_bytes};
 use hearth_obol::wire::{
@@ -65,12 +66,13 @@ pub struct ObolServices {
 
 /// The network protocols for duties, infosync and the signing history. Some size limits depend on
 /// the number of validators. [`PeerProtocols`] has the remaining protocols.
-pub(super) fn protocols(validators: usize) -> [Protocol; 5] {
+pub(super) fn protocols(validators: usize) -> [Protocol; 6] {
     use Pattern::{OneWayCompressed, RequestResponse};
     [
         (CONSENSUS_PROTOCOL, CONSENSUS_FRAME_BYTES, OneWayCompressed),
         (PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
         (NEW_PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
+        (PAYLOAD_PROTOCOL, PAYLOAD_FRAME_BYTES, OneWayCompressed),
         (PRIORITY_PROTOCOL, PRIORITY_FRAME_BYTES, RequestResponse),
         (LEDGER_PROTOCOL, signing_history_frame_bytes(validators), RequestResponse),
     ]
@@ -161,8 +163,10 @@ impl OpenCluster {
         let registrations = RegistrationFile::in_folder(folder.path(), fork_version);
         if let Some((agreed, agreed_s)) = peer_protocols.fee_recipient.agreed() {
             cluster.apply_fee_recipient_agreement(agreed, agreed_s);
-            events.send(ClusterEvent::FeeRecipients(cluster.fee_recipients()));
         }
+        events.send(ClusterEvent::FeeRecipients(cluster.fee_recipients()));
+        let now_s = clock::now().get() / 1_000;
+        events.send(ClusterEvent::FormerFeeRecipients(cluster.former_fee_recipients(now_s)));
 
         if settings.builders && settings.builder_urls.is_empty() {
             events.show(ViewPart::LacksBuilders);

@@ -11,7 +11,7 @@
 //! A peer's start time also shows whether a restart explains its conflicting votes. See
 //! [`super::peer_programs`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use hearth_api::publish::Watcher;
@@ -242,6 +242,7 @@ impl PeerInfoHandle {
             idle: self.idle_report(),
             peer_addresses,
             latest_fork: ForkName::LATEST.number(),
+            reads_short_blocks: true,
         }
         .encode()
     }
@@ -321,6 +322,11 @@ impl PeerInfoHandle {
     /// The operators whose clients use Obol's message formats for the Gloas fork.
     pub(crate) fn peers_with_obol_gloas_format(&self) -> Vec<OperatorIndex> {
         self.programs.with_obols_gloas.iter().copied().collect()
+    }
+
+    /// The operators whose nodes have announced that they can read the short form of a block.
+    pub(crate) const fn short_block_readers(&self) -> &BTreeSet<OperatorIndex> {
+        &self.programs.short_block_readers
     }
 
     /// Checks whether a restart of the peer could explain an equivocation. Returns the proof if it

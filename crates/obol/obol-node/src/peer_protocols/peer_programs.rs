@@ -36,6 +36,8 @@ pub(super) struct PeerPrograms {
     programs: BTreeMap<OperatorIndex, Program>,
     /// Operators whose clients use Obol's message formats for the Gloas fork.
     pub(super) with_obols_gloas: BTreeSet<OperatorIndex>,
+    /// Operators whose nodes can read the short form of a block.
+    pub(super) short_block_readers: BTreeSet<OperatorIndex>,
     /// Accusations that are waiting for the operator's next peerinfo, at most one per operator.
     accusations: BTreeMap<OperatorIndex, EquivocationProof>,
 }
@@ -104,6 +106,11 @@ impl PeerPrograms {
             self.with_obols_gloas.insert(operator);
         }
 
+        self.short_block_readers.remove(&operator);
+        if info.reads_short_blocks {
+            self.short_block_readers.insert(operator);
+        }
+
         let accusation = self.accusations.remove(&operator)?;
         if program.may_have_restarted(accusation.duty, spec) { None } else { Some(accusation) }
     }
@@ -148,6 +155,7 @@ mod tests {
             chain: None,
             peer_addresses: BTreeMap::new(),
             latest_fork: 0,
+            reads_short_blocks: false,
             idle: None,
         }
     }

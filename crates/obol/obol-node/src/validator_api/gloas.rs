@@ -93,7 +93,7 @@ async fn block(
 
     // Without its blobs, only the beacon node that built the payload can publish it.
     let includes_payload =
-        query.include_payload && proposal.payload.is_some_and(|payload| payload.has_blobs);
+        query.include_payload && proposal.payload.is_some_and(|payload| payload.has_blobs());
     let headers = [
         (CONTENT_TYPE.as_str(), SSZ),
         VERSION_HEADER,
@@ -118,15 +118,14 @@ async fn envelope(
 ) -> Result<Response, Response> {
     require_ssz_accepted(&headers)?;
     let proposal = agreed_block(&handle, slot).await?;
-    let (_block, envelope) = proposal.block_and_envelope();
-    let envelope = match envelope {
-        Some(envelope) if proposal.header.root() == root => envelope,
-        _ => {
-            return Err(error_response(
-                StatusCode::NOT_FOUND,
-                "the agreed block has no such envelope",
-            ));
-        }
+    if proposal.payload.is_none() || proposal.header.root() != root {
+        return Err(error_response(StatusCode::NOT_FOUND, "the agreed block has no such envelope"));
+    }
+
+    let Some(envelope) = handle.wait_for(slot, |work| work.envelope(slot)).await else {
+        let reason = "another operator holds the envelope, and only sends it if the cluster needs \
+                      this operator's signature";
+        return Err(error_response(StatusCode::NOT_FOUND, reason));
     };
     Ok(([(CONTENT_TYPE.as_str(), SSZ), VERSION_HEADER], envelope.to_vec()).into_response())
 }

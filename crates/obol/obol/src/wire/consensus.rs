@@ -211,7 +211,8 @@ impl ConsensusCodec {
 
     /// Runs all checks on a received message that don't need the state of its consensus instance:
     /// its format, whether `gate` accepts its duty at this time, every signature, and that it
-    /// contains all the values that its votes refer to.
+    /// contains all the values that its votes refer to. From Gloas on, a PREPARE or COMMIT may
+    /// leave out its block.
     ///
     /// Costs at most `2n + 1` signature checks and one hash over the frame.
     pub fn decode(
@@ -225,7 +226,7 @@ impl ConsensusCodec {
     /// Same result as [`Self::decode`], but skips hashing a value that we already have. `known`
     /// looks such a value up by duty and digest.
     ///
-    /// Each message carries its whole value. For a block with blobs, hashing is most of the work.
+    /// Most messages carry their whole value. For a block with blobs, hashing is most of the work.
     pub fn decode_with_known<'a>(
         &self,
         frame: &[u8],
@@ -257,7 +258,7 @@ impl ConsensusCodec {
         }
 
         // Decode and hash the values.
-        let Vote { value, prepared_value, .. } = message.signed.vote;
+        let Vote { kind, value, prepared_value, .. } = message.signed.vote;
         let known = value.or(prepared_value).and_then(|digest| known(message.duty, digest));
         let mut by_digest = BTreeMap::new();
         for (position, any) in values.into_iter().enumerate() {
@@ -267,13 +268,19 @@ impl ConsensusCodec {
         }
 
         // Every value that a vote refers to must be there. Any other values are dropped.
+        let may_omit_value = message.duty.kind == DutyKind::Proposer
+            && gate.spec().is_gloas(message.duty.slot)
+            && matches!(kind, MessageKind::Prepare | MessageKind::Commit);
         let mut referenced = BTreeMap::new();
         let votes = std::iter::once(&message)
             .chain(&verified_justifications)
             .map(|parsed| &parsed.signed.vote);
         for digest in votes.flat_map(|vote| [vote.value, vote.prepared_value]).flatten() {
-            let value = by_digest.get(&digest).ok_or(ConsensusRejection::ValueMissing(digest))?;
-            referenced.insert(digest, value.clone());
+            if let Some(value) = by_digest.get(&digest) {
+                referenced.insert(digest, value.clone());
+            } else if !may_omit_value {
+                return Err(ConsensusRejection::ValueMissing(digest));
+            }
         }
 
         let justification =

@@ -4,13 +4,13 @@
 
 use std::sync::Arc;
 
-use hearth_types::{ChainSpec, ForkName, Proposal, ShapeError, SignatureBytes};
+use hearth_types::{BlockForm, ChainSpec, ForkName, Proposal, ShapeError, SignatureBytes};
 
 use super::payload::Malformed;
 
 /// Length of the usual header, as used for aggregates: the fork number and the offset of the value.
 const VERSIONED_BYTES: u32 = 8 + 4;
-/// Length of the header for block proposals, which also has the blinded flag.
+/// Length of the header for block proposals, which also has a byte for the block's form.
 const PROPOSAL_BYTES: u32 = 8 + 1 + 4;
 
 /// Fork with this number, if this version supports its objects.
@@ -63,7 +63,7 @@ pub(super) fn describe_bytes(bytes: &[u8]) -> String {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ProposalEnvelope<'a> {
     pub(super) fork: ForkName,
-    pub(super) blinded: bool,
+    pub(super) form: BlockForm,
     pub(super) value: &'a [u8],
 }
 
@@ -71,7 +71,7 @@ impl<'a> ProposalEnvelope<'a> {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(self.value.len() + PROPOSAL_BYTES as usize);
         out.extend_from_slice(&self.fork.number().to_le_bytes());
-        out.push(u8::from(self.blinded));
+        out.push(form_number(self.form));
         out.extend_from_slice(&PROPOSAL_BYTES.to_le_bytes());
         out.extend_from_slice(self.value);
         out
@@ -80,23 +80,34 @@ impl<'a> ProposalEnvelope<'a> {
     pub(super) fn decode(bytes: &'a [u8]) -> Result<Self, Malformed> {
         let malformed = Malformed::Ssz("block envelope");
         let (version, rest) = bytes.split_first_chunk().ok_or(malformed)?;
-        let (blinded, rest) = rest.split_first().ok_or(malformed)?;
+        let (number, rest) = rest.split_first().ok_or(malformed)?;
+        let forms = [BlockForm::Full, BlockForm::Blinded, BlockForm::Short];
+        let form = forms.into_iter().find(|form| form_number(*form) == *number).ok_or(malformed)?;
         let (offset, value) = rest.split_first_chunk().ok_or(malformed)?;
-        if *blinded > 1 || u32::from_le_bytes(*offset) != PROPOSAL_BYTES {
+        if u32::from_le_bytes(*offset) != PROPOSAL_BYTES {
             return Err(malformed);
         }
-        Ok(Self { fork: fork_of(u64::from_le_bytes(*version))?, blinded: *blinded == 1, value })
+        Ok(Self { fork: fork_of(u64::from_le_bytes(*version))?, form, value })
     }
 
     pub(super) fn read(&self, spec: &ChainSpec) -> Result<Proposal, Malformed> {
-        Proposal::read(spec, self.fork, self.blinded, Arc::from(self.value)).map_err(to_malformed)
+        Proposal::read_form(spec, self.fork, self.form, Arc::from(self.value)).map_err(to_malformed)
     }
 
     pub(super) fn read_signed(
         &self,
         spec: &ChainSpec,
     ) -> Result<(Proposal, SignatureBytes), Malformed> {
-        Proposal::read_signed(spec, self.fork, self.blinded, self.value).map_err(to_malformed)
+        Proposal::read_signed_form(spec, self.fork, self.form, self.value).map_err(to_malformed)
+    }
+}
+
+/// In Obol's protocol, this byte is the blinded flag. Only Hearth knows the short form.
+const fn form_number(form: BlockForm) -> u8 {
+    match form {
+        BlockForm::Full => 0,
+        BlockForm::Blinded => 1,
+        BlockForm::Short => 2,
     }
 }
 

@@ -27,6 +27,7 @@ pub mod key_shares;
 pub mod notes;
 pub mod partial;
 mod payload;
+pub mod payload_exchange;
 mod peerinfo;
 pub mod priority;
 pub(crate) mod proto;

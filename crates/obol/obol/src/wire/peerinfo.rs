@@ -1,5 +1,5 @@
 //! Peerinfo messages, in which nodes tell each other their version, name, start time and status.
-//! The information is only displayed; nothing here excludes a peer.
+//! Nothing here excludes a peer.
 //!
 //! Source: obol-p2p.md 6, 8.
 
@@ -100,6 +100,8 @@ pub struct PeerInfo {
     pub latest_fork: u64,
     /// Set if the node reports that it isn't signing. Other clients and earlier versions never do.
     pub idle: Option<IdleReport>,
+    /// Whether the node can read the short form of a block, and votes that leave their block out.
+    pub reads_short_blocks: bool,
 }
 
 /// A peer's own explanation of why it isn't signing. **Not validated.**
@@ -209,6 +211,7 @@ impl PeerInfo {
             idle_reason: self.idle.map_or(0, |idle| idle.reason),
             idle_until_ms: self.idle.and_then(|idle| idle.until_ms),
             sync_percent: self.idle.and_then(|idle| idle.percent),
+            reads_short_blocks: self.reads_short_blocks,
         }
         .encode_to_vec()
     }
@@ -259,6 +262,7 @@ impl PeerInfo {
             chain: ChainAccess::from_number(read.chain_access),
             peer_addresses: read.peer_addresses.into_iter().filter_map(read_addresses).collect(),
             latest_fork: read.latest_fork,
+            reads_short_blocks: read.reads_short_blocks,
             idle,
         })
     }

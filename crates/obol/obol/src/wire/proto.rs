@@ -193,6 +193,9 @@ pub(crate) struct PeerInfo {
     /// Only Hearth: sync progress of the node's Ethereum clients.
     #[prost(uint32, optional, tag = "7008")]
     pub(crate) sync_percent: Option<u32>,
+    /// Only Hearth: whether the node can read the short form of a block.
+    #[prost(bool, tag = "7009")]
+    pub(crate) reads_short_blocks: bool,
 }
 
 /// Public addresses of an operator's node.

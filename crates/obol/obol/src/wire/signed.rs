@@ -91,8 +91,8 @@ pub(super) fn encode(
         }
         DutyMessage::Block(proposal) => {
             let fork = proposal.fork;
-            let blinded = proposal.blinded;
-            Ok(ProposalEnvelope { fork, blinded, value: &proposal.signed(&signature) }.encode())
+            let form = proposal.form();
+            Ok(ProposalEnvelope { fork, form, value: &proposal.signed(&signature) }.encode())
         }
         DutyMessage::Aggregate(with_proof) => {
             let mut value = (SIGNED_OFFSET as u32).to_le_bytes().to_vec();

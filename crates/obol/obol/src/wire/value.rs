@@ -66,8 +66,8 @@ pub fn encode(spec: &ChainSpec, value: &AgreedValue, several: bool) -> Value {
             .map(|(key, agreed)| (write_key(key), attester::encode_agreed(agreed)))
             .collect(),
         AgreedValue::Block(key, proposal) => {
-            let Proposal { fork, blinded, bytes, .. } = &**proposal;
-            let envelope = ProposalEnvelope { fork: *fork, blinded: *blinded, value: bytes };
+            let Proposal { fork, bytes, .. } = &**proposal;
+            let envelope = ProposalEnvelope { fork: *fork, form: proposal.form(), value: bytes };
             BTreeMap::from([(write_key(key), envelope.encode())])
         }
         AgreedValue::Aggregates(aggregates) => aggregates

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
-use hearth_types::{Root, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Root, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
 use super::{BeaconNodeId, BranchId, Chain};
 
@@ -21,18 +21,36 @@ pub struct ChainView {
     pub branch: Option<BranchId>,
 }
 
+impl ChainView {
+    /// The beacon node that has this view.
+    pub fn node(self) -> BeaconNodeId {
+        BeaconNodeId(self.number.into())
+    }
+}
+
 impl Chain {
-    /// Responds to a request, and processes any messages that it submits.
-    pub fn answer(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
+    /// Responds to a request that arrives at `now`, and processes any messages that it submits. To
+    /// submit a payload as Hearth does, first wait for [`Self::held_until`].
+    pub fn answer(
+        &mut self,
+        query: BeaconRequest,
+        view: ChainView,
+        now: UnixMillis,
+    ) -> BeaconResponse {
         let branch = match view.branch {
             None if view.old_history => self.before_reorg,
             branch => branch,
         };
-        self.on(branch, |chain| chain.respond(query, view))
+        self.on(branch, |chain| chain.respond(query, view, now))
     }
 
-    fn respond(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
-        let node = BeaconNodeId(view.number.into());
+    fn respond(
+        &mut self,
+        query: BeaconRequest,
+        view: ChainView,
+        now: UnixMillis,
+    ) -> BeaconResponse {
+        let node = view.node();
         match query {
             BeaconRequest::Validators { pubkeys } => {
                 let record = |pubkey: &ValidatorPubkey| {
@@ -66,7 +84,7 @@ impl Chain {
             }
             BeaconRequest::Submit { duty, finished } => {
                 let validators = finished.count();
-                let outcome = self.accept_duty(node, finished);
+                let outcome = self.accept_duty(node, finished, now);
                 let outcome = outcome.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
@@ -89,9 +107,6 @@ impl Chain {
             }
             BeaconRequest::HeadRoot { slot } => {
                 BeaconResponse::HeadRoot { slot, root: Ok(self.root_at(self.head())) }
-            }
-            BeaconRequest::PayloadRecipient { slot } => {
-                BeaconResponse::PayloadRecipient(Ok(self.paid_in(slot)))
             }
             BeaconRequest::ProposerDuties { epoch } => {
                 BeaconResponse::ProposerDuties { epoch, duties: Ok(self.proposers(epoch)) }

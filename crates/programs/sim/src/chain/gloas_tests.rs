@@ -3,8 +3,8 @@
 use hearth_crypto::SecretKey;
 use hearth_testkit::chain_spec;
 use hearth_types::{
-    ExecutionAddress, ForkName, NonSlashableMessage, PayloadAttestationMessage, PayloadStatus,
-    Proposal, ProposerPreferences, SignedObject,
+    BlockSizes, ExecutionAddress, ForkName, NonSlashableMessage, PayloadAttestationMessage,
+    PayloadStatus, Proposal, ProposerPreferences, SignedExecutionPayloadEnvelope, SignedObject,
 };
 
 use super::*;
@@ -57,40 +57,39 @@ fn fee_recipient_comes_only_from_preferences_that_the_beacon_node_has() {
     let mut chain = chain_before_proposal();
     let good = preferences(&chain);
     let paid =
-        |chain: &Chain| [NODE, BeaconNodeId(2)].map(|node| produce(chain, node).fee_recipient);
+        |chain: &mut Chain| [NODE, BeaconNodeId(2)].map(|node| produce(chain, node).fee_recipient);
 
     chain.prepare(PROPOSER, RECIPIENT);
-    assert_eq!(paid(&chain), [NOBODY, NOBODY]);
+    assert_eq!(paid(&mut chain), [NOBODY, NOBODY]);
 
     submit_preferences(&mut chain, good, PROPOSER).unwrap();
-    assert_eq!(paid(&chain), [RECIPIENT, RECIPIENT]);
+    assert_eq!(paid(&mut chain), [RECIPIENT, RECIPIENT]);
 
     chain.restart_beacon_node(NODE);
-    assert_eq!(paid(&chain), [NOBODY, RECIPIENT]);
+    assert_eq!(paid(&mut chain), [NOBODY, RECIPIENT]);
 
     chain.restart_beacon_node(BeaconNodeId(2));
     submit_preferences(&mut chain, good, PROPOSER).unwrap();
-    assert_eq!(paid(&chain), [RECIPIENT, NOBODY], "gossip doesn't repeat them");
+    assert_eq!(paid(&mut chain), [RECIPIENT, NOBODY], "gossip doesn't repeat them");
 
     chain.reorg(7, true);
-    assert_eq!(paid(&chain), [NOBODY, NOBODY], "the dependent root has changed");
+    assert_eq!(paid(&mut chain), [NOBODY, NOBODY], "the dependent root has changed");
 }
 
 #[test]
 fn block_pays_only_with_its_own_envelope_signed_by_the_proposer() {
     let mut chain = chain_before_proposal();
-    let other_block = produce(&chain, NODE);
+    let other_block = produce(&mut chain, NODE);
     let good = preferences(&chain);
     submit_preferences(&mut chain, good, PROPOSER).unwrap();
     chain.advance(SLOT);
-    let block = produce(&chain, NODE);
+    let block = produce(&mut chain, NODE);
     assert_eq!(
         submit_envelope(&mut chain, &block, PROPOSER),
         Err(Rejection::Elsewhere("envelope's block"))
     );
 
-    let signature = secret(PROPOSER).sign(&block.header.signing_root(chain.spec()).unwrap());
-    chain.submit_block(&block, &signature.to_bytes()).unwrap();
+    publish_block(&mut chain, &block);
     assert_eq!(
         submit_envelope(&mut chain, &other_block, PROPOSER),
         Err(Rejection::Elsewhere("payload"))
@@ -105,6 +104,57 @@ fn block_pays_only_with_its_own_envelope_signed_by_the_proposer() {
 
     chain.advance(SLOT.next());
     assert_eq!(submit_envelope(&mut chain, &block, PROPOSER), Err(Rejection::OutOfTime(SLOT)));
+}
+
+#[test]
+fn payload_counts_only_between_the_import_and_its_deadline() {
+    for (after_ms, expected, is_paid) in [
+        (299, Err(Chain::UNKNOWN_BLOCK), false),
+        (300, Ok(()), true),
+        (6_000, Ok(()), true),
+        (6_001, Ok(()), false),
+    ] {
+        let (mut chain, envelope) = chain_with_block(BlockSizes::default());
+        let now = chain.spec().slot_start(SLOT).saturating_add(after_ms);
+        assert_eq!(chain.submit_envelope(NODE, &envelope.bytes, true, now), expected);
+        assert_eq!(chain.paid_in(SLOT).is_some(), is_paid, "after {after_ms} ms");
+    }
+}
+
+#[test]
+fn early_envelope_can_be_sent_again_unless_the_beacon_node_has_queued_it() {
+    for (queues, expected) in [(false, Ok(())), (true, Err(Rejection::DuplicateEnvelope(SLOT)))] {
+        let (mut chain, envelope) = chain_with_block(BlockSizes::default());
+        if queues {
+            chain.queue_early_envelopes(NODE);
+        }
+
+        let outcomes = [chain.spec().slot_start(SLOT), chain.spec().payload_due(SLOT)]
+            .map(|now| chain.submit_envelope(NODE, &envelope.bytes, true, now));
+        assert_eq!(outcomes, [Err(Chain::UNKNOWN_BLOCK), expected]);
+        assert_eq!(chain.paid_in(SLOT).is_some(), !queues);
+    }
+}
+
+#[test]
+fn envelope_needs_its_blobs_except_at_the_beacon_node_that_built_it() {
+    let (mut chain, full) = chain_with_block(BlockSizes { blobs: 1, ..BlockSizes::default() });
+    let offset = |at: usize| u32::from_le_bytes(full.bytes[at..at + 4].try_into().unwrap());
+    let bare = &full.bytes[offset(0) as usize..offset(4) as usize];
+    let mut damaged = full.bytes.clone();
+    *damaged.last_mut().unwrap() ^= 1;
+
+    let other_node = BeaconNodeId(2);
+    let now = chain.spec().payload_due(SLOT);
+    for (node, bytes, with_blobs, expected) in [
+        (other_node, bare, false, Err(Rejection::MissingBlobs)),
+        (other_node, &damaged[..], true, Err(Rejection::MissingBlobs)),
+        (other_node, &full.bytes[..], true, Ok(())),
+        (NODE, bare, false, Ok(())),
+    ] {
+        assert_eq!(chain.submit_envelope(node, bytes, with_blobs, now), expected);
+        assert_eq!(chain.paid_in(SLOT).is_some(), expected.is_ok());
+    }
 }
 
 #[test]
@@ -157,6 +207,17 @@ fn chain_before_proposal() -> Chain {
     chain
 }
 
+/// A chain on which [`NODE`] has published its block at the start of [`SLOT`], and that block's
+/// signed envelope.
+fn chain_with_block(sizes: BlockSizes) -> (Chain, SignedExecutionPayloadEnvelope) {
+    let mut chain = chain_before_proposal().with_block_sizes(sizes);
+    chain.advance(SLOT);
+    let block = produce(&mut chain, NODE);
+    publish_block(&mut chain, &block);
+    let envelope = signed_envelope(&chain, &block, PROPOSER);
+    (chain, envelope)
+}
+
 fn secret(validator: ValidatorIndex) -> SecretKey {
     SecretKey::from_bytes(&[validator.get() as u8 + 1; 32]).unwrap()
 }
@@ -184,10 +245,25 @@ fn submit_preferences(
     chain.submit_preferences(NODE, &SignedObject { message, signature })
 }
 
-fn produce(chain: &Chain, node: BeaconNodeId) -> Proposal {
+fn produce(chain: &mut Chain, node: BeaconNodeId) -> Proposal {
     let reveal =
         sign(chain, NonSlashableMessage::Randao { epoch: chain.spec().epoch_of(SLOT) }, PROPOSER);
     chain.produce(node, SLOT, SLOT.saturating_sub(1), &reveal, false).unwrap()
+}
+
+fn publish_block(chain: &mut Chain, block: &Proposal) {
+    let signature = secret(PROPOSER).sign(&block.header.signing_root(chain.spec()).unwrap());
+    let now = chain.spec().slot_start(SLOT);
+    chain.publish_block(block, &signature.to_bytes(), now).unwrap();
+}
+
+fn signed_envelope(
+    chain: &Chain,
+    block: &Proposal,
+    signer: ValidatorIndex,
+) -> SignedExecutionPayloadEnvelope {
+    let message = NonSlashableMessage::Payload { slot: SLOT, root: block.payload.unwrap().root };
+    block.signed_payload(&sign(chain, message, signer)).unwrap()
 }
 
 fn submit_envelope(
@@ -195,7 +271,7 @@ fn submit_envelope(
     block: &Proposal,
     signer: ValidatorIndex,
 ) -> Result<(), Rejection> {
-    let message = NonSlashableMessage::Payload { slot: SLOT, root: block.payload.unwrap().root };
-    let envelope = block.signed_payload(&sign(chain, message, signer)).unwrap();
-    chain.submit_envelope(&envelope.bytes, envelope.with_blobs)
+    let envelope = signed_envelope(chain, block, signer);
+    let now = chain.spec().payload_due(SLOT);
+    chain.submit_envelope(NODE, &envelope.bytes, envelope.with_blobs, now)
 }

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_types::{
     CommitteeIndex, Epoch, ExecutionAddress, ForkName, NonSlashableMessage,
-    PayloadAttestationMessage, PayloadStatus, Proposal, PtcDuty, Shape,
-    SignedExecutionPayloadEnvelope, Slot, ValidatorIndex,
+    PayloadAttestationMessage, PayloadStatus, Proposal, PtcDuty, Shape, SignatureBytes, Slot,
+    UnixMillis, ValidatorIndex,
 };
 
-use super::{Chain, DutyCounts, Rejection};
+use super::{BeaconNodeId, Chain, DutyCounts, Rejection};
 
 /// Proposers outside the simulation withhold one payload in this many slots. The number is odd, so
 /// that this happens in all parts of an epoch.
@@ -23,39 +23,95 @@ pub(super) struct Payloads {
     pub(super) blocks: BTreeMap<Slot, Vec<u8>>,
     /// Fee recipient of each accepted payload. Before Gloas, the payload comes with its block.
     pub(super) paid: BTreeMap<Slot, ExecutionAddress>,
+    /// Slots whose payload is accepted, but never reaches the rest of the network.
+    lost: BTreeSet<Slot>,
     /// Slots whose PTC member has attested.
     attested: BTreeSet<Slot>,
 }
 
 impl Chain {
-    /// Accepts a `SignedExecutionPayloadEnvelope` in SSZ, or returns why it was rejected. The first
-    /// one for a slot counts. `with_blobs` means that `bytes` is a
+    /// Accepts a `SignedExecutionPayloadEnvelope` in SSZ that arrives at a beacon node at `now`, or
+    /// returns why it was rejected. `with_blobs` means that `bytes` is a
     /// `SignedExecutionPayloadEnvelopeContents`.
-    pub fn submit_envelope(&mut self, bytes: &[u8], with_blobs: bool) -> Result<(), Rejection> {
+    ///
+    /// The first one for a slot counts. A late one is accepted, as by a real beacon node, but the
+    /// chain doesn't build on it.
+    pub fn submit_envelope(
+        &mut self,
+        node: BeaconNodeId,
+        bytes: &[u8],
+        with_blobs: bool,
+        now: UnixMillis,
+    ) -> Result<(), Rejection> {
+        let (signed, blobs) = if with_blobs {
+            let (signed, blobs) = split_after_field(bytes, 0).unwrap_or_default();
+            (signed, Some(blobs))
+        } else {
+            (bytes, None)
+        };
+
         let preset = &self.spec.preset;
-        let (slot, root, signature) =
-            SignedExecutionPayloadEnvelope::read(preset, bytes, with_blobs)?;
+        let envelope = Shape::signed_envelope().part(preset, signed, "message")?;
+        let signature = Shape::signed_envelope().part(preset, signed, "signature")?.array()?;
+        let slot = envelope.part(preset, "payload")?.part(preset, "slot_number")?.number()?;
+        let slot = Slot::new(slot);
         if slot != self.head {
             return Err(Rejection::OutOfTime(slot));
         }
+        self.check_import(node, slot, now)?;
 
-        let signed = if with_blobs { without_blobs(bytes).unwrap_or_default() } else { bytes };
-        let envelope = Shape::signed_envelope().part(preset, signed, "message")?.bytes();
-        let block =
-            self.payloads.blocks.get(&slot).ok_or(Rejection::Elsewhere("envelope's block"))?;
+        let proposal = self.join_with_block(node, slot, envelope.bytes(), blobs)?;
+        let root = proposal.payload.ok_or(Rejection::Elsewhere("payload"))?.root;
+        self.check_non_slashable(
+            proposal.header.proposer_index,
+            NonSlashableMessage::Payload { slot, root },
+            &SignatureBytes::new(signature),
+        )?;
+
+        if now <= self.spec.payload_due(slot) && !self.payloads.lost.contains(&slot) {
+            self.payloads.paid.entry(slot).or_insert(proposal.fee_recipient);
+        }
+        Ok(())
+    }
+
+    /// Checks that an envelope belongs to the accepted block of `slot`, and that the beacon node
+    /// has its blobs. `blobs` holds the proofs and blobs that came with the envelope.
+    fn join_with_block(
+        &self,
+        node: BeaconNodeId,
+        slot: Slot,
+        envelope: &[u8],
+        blobs: Option<&[u8]>,
+    ) -> Result<Proposal, Rejection> {
+        let block = self.payloads.blocks.get(&slot).ok_or(Self::UNKNOWN_BLOCK)?;
+
+        // The blobs are made up, so comparing them takes the place of verifying their proofs.
+        if let Some(built) = self.find_built(block, envelope) {
+            let (_, expected) = split_after_field(&built.proposal.bytes, 1).unwrap_or_default();
+            let has_blobs = match blobs {
+                Some(blobs) => blobs == expected,
+                None => built.node == node || expected.is_empty(),
+            };
+            return if has_blobs {
+                Ok(built.proposal.clone())
+            } else {
+                Err(Rejection::MissingBlobs)
+            };
+        }
 
         // Reading both together checks the envelope against the block's root and its bid.
         let contents = Proposal::with_payload(block, envelope);
         let proposal = Proposal::read(&self.spec, ForkName::Gloas, false, contents.into())
             .map_err(|_| Rejection::Elsewhere("payload"))?;
-        self.check_non_slashable(
-            proposal.header.proposer_index,
-            NonSlashableMessage::Payload { slot, root },
-            &signature,
-        )?;
+        if proposal.payload.is_some_and(|payload| !payload.has_blobs()) {
+            return Err(Rejection::MissingBlobs);
+        }
+        Ok(proposal)
+    }
 
-        self.payloads.paid.entry(slot).or_insert(proposal.fee_recipient);
-        Ok(())
+    /// Makes the chain skip the payload of a future slot, even if it's published on time.
+    pub fn lose_payload(&mut self, slot: Slot) {
+        self.payloads.lost.insert(slot);
     }
 
     /// The fee recipient of the accepted block in `slot`. From Gloas on, a block pays nobody until
@@ -71,7 +127,7 @@ impl Chain {
             && self.proposer(slot).is_none()
     }
 
-    fn has_payload(&self, slot: Slot) -> bool {
+    pub(crate) fn has_payload(&self, slot: Slot) -> bool {
         if self.has_proposal(slot) { self.paid_in(slot).is_some() } else { !self.is_withheld(slot) }
     }
 
@@ -163,9 +219,10 @@ impl Chain {
     }
 }
 
-/// The first field of `SignedExecutionPayloadEnvelopeContents`, which lies between the first two
-/// SSZ offsets.
-fn without_blobs(contents: &[u8]) -> Option<&[u8]> {
-    let [start, end, ..] = contents.as_chunks::<4>().0 else { return None };
-    contents.get(u32::from_le_bytes(*start) as usize..u32::from_le_bytes(*end) as usize)
+/// The field at `position` in an SSZ container whose fields all have a variable length, and the
+/// bytes of the fields after it.
+fn split_after_field(container: &[u8], position: usize) -> Option<(&[u8], &[u8])> {
+    let [start, end, ..] = container.as_chunks::<4>().0.get(position..)? else { return None };
+    let [start, end] = [start, end].map(|offset| u32::from_le_bytes(*offset) as usize);
+    Some((container.get(start..end)?, container.get(end..)?))
 }

@@ -13,8 +13,8 @@ use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, BlockHeader, CommitteeIndex,
     ContributionAndProof, Epoch, ExecutionAddress, NonSlashableMessage, Preset, Proposal,
     ProposerDuty, Root, SignatureBytes, SignedObject, SigningRoot, Slot, SyncCommitteeMessage,
-    SyncContribution, SyncDuty, ValidatorIndex, ValidatorRegistration, VoluntaryExit, Voters,
-    is_aggregator, is_sync_aggregator,
+    SyncContribution, SyncDuty, UnixMillis, ValidatorIndex, ValidatorRegistration, VoluntaryExit,
+    Voters, is_aggregator, is_sync_aggregator,
 };
 
 use super::{BeaconNodeId, Chain, Rejection, SlashableMessage};
@@ -94,7 +94,7 @@ impl Chain {
         self.service.enabled = true;
         self.service.proposes_every = Some(1);
         self.spec.preset = Preset::MINIMAL;
-        self
+        self.with_room_for_attestations()
     }
 
     /// Assigns the block of every slot that is a multiple of `slots`, and nothing else except
@@ -103,7 +103,7 @@ impl Chain {
     pub const fn with_blocks_every(mut self, slots: u64) -> Self {
         self.service.proposes_every = Some(slots);
         self.spec.preset = Preset::MINIMAL;
-        self
+        self.with_room_for_attestations()
     }
 
     /// Adds a builder that pays more than any other block, and sends the fees to this account. It
@@ -239,7 +239,7 @@ impl Chain {
     /// block at or before `parent`. The RANDAO reveal must be valid. With `builders`, the builder's
     /// block is used if there is a builder and the validator has registered with it.
     pub fn produce(
-        &self,
+        &mut self,
         node: BeaconNodeId,
         slot: Slot,
         parent: Slot,
@@ -277,11 +277,13 @@ impl Chain {
         };
 
         if self.spec.is_gloas(slot) {
-            return Ok(Proposal::minimal_gloas(&self.spec, &header, paid)?);
+            let minimal = Proposal::minimal_gloas(&self.spec, &header, paid)?;
+            return Ok(self.pad(node, minimal)?);
         }
         let bytes = Proposal::minimal_bytes(&self.spec, &header, paid, builder.is_some());
         let fork = self.spec.forks.at(epoch).map_err(|_| Rejection::Elsewhere("fork"))?.name;
-        Ok(Proposal::read(&self.spec, fork, builder.is_some(), bytes)?)
+        let minimal = Proposal::read(&self.spec, fork, builder.is_some(), bytes)?;
+        if builder.is_some() { Ok(minimal) } else { Ok(self.pad(node, minimal)?) }
     }
 
     /// Accepts a block, or returns why it was rejected. Two blocks for one slot are slashable, even
@@ -328,6 +330,7 @@ impl Chain {
         self.service.proposals.remove(&slot);
         self.payloads.blocks.remove(&slot);
         self.payloads.paid.remove(&slot);
+        self.forget_import(slot);
         self.reorg(self.head.next().get().saturating_sub(slot.get()), true);
     }
 
@@ -574,11 +577,12 @@ impl Chain {
         &mut self,
         node: BeaconNodeId,
         finished: SignedDuty,
+        now: UnixMillis,
     ) -> Result<(), Rejection> {
         let outcomes: Vec<Result<(), Rejection>> = match finished {
             SignedDuty::Attestations(all) => all.into_iter().map(|one| self.submit(one)).collect(),
             SignedDuty::Block(proposal, signature) => {
-                vec![self.submit_block(&proposal, &signature)]
+                vec![self.publish_block(&proposal, &signature, now)]
             }
             SignedDuty::Aggregates(all) => {
                 all.iter().map(|one| self.submit_aggregate(one)).collect()
@@ -593,7 +597,7 @@ impl Chain {
             SignedDuty::Payload(proposal, signature) => {
                 let envelope =
                     proposal.signed_payload(&signature).ok_or(Rejection::Elsewhere("payload"))?;
-                vec![self.submit_envelope(&envelope.bytes, envelope.with_blobs)]
+                vec![self.submit_envelope(node, &envelope.bytes, envelope.with_blobs, now)]
             }
             SignedDuty::PayloadAttestations(all) => {
                 all.iter().map(|one| self.submit_payload_attestation(one)).collect()

@@ -1,5 +1,5 @@
-//! Ways in which real beacon nodes respond differently from each other. Each one has been observed
-//! with `cargo xtask realchain`.
+//! Ways in which real beacon nodes respond differently from each other. Those that are about a
+//! Gloas block's import haven't been observed with `cargo xtask realchain`, but all others have.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use hearth_types::{Epoch, Root, Slot};
 
 use super::{SharedChain, refuse};
+use crate::chain::Chain;
 
 /// Way in which a beacon node differs from the plain simulated one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -36,6 +37,16 @@ pub enum Behavior {
     /// The beacon node has no blocks before this slot. By default, Grandine doesn't backfill blocks
     /// from before its checkpoint.
     NoBlocksBefore(Slot),
+    /// The beacon node responds with 202 to an envelope that arrives before its block is imported.
+    /// It queues the envelope, but discards the blobs.
+    AcceptsEarlyEnvelope,
+    /// The beacon node responds with 400 to an envelope that arrives before its block is imported.
+    /// It queues the envelope anyway, but never publishes the data columns.
+    QueuesEarlyEnvelope,
+    /// The beacon node shows the header of a block that it's still importing.
+    HeaderDuringImport,
+    /// The beacon node doesn't show the header of a published block, even after importing it.
+    NoHeaderOfNewBlock,
 }
 
 impl Behavior {
@@ -50,6 +61,10 @@ impl Behavior {
         Self::NoReasonForKnownBlock,
         Self::EmptyContribution,
     ];
+    /// Nimbus on Gloas. Source: status-im/nimbus-eth2#8914.
+    pub const NIMBUS: [Self; 1] = [Self::AcceptsEarlyEnvelope];
+    /// Teku on Gloas. Source: its `ExecutionPayloadPublisherGloas`.
+    pub const TEKU: [Self; 1] = [Self::QueuesEarlyEnvelope];
 
     /// The error that this behavior causes for a request. `None` if it doesn't affect the request.
     fn refusal(self, uri: &Uri, chain: &SharedChain) -> Option<Response> {
@@ -129,6 +144,20 @@ impl ActiveBehaviors {
 
     pub(super) fn has(&self, behavior: Behavior) -> bool {
         self.behaviors.contains(&behavior)
+    }
+
+    pub(super) fn queues_early_envelopes(&self) -> bool {
+        self.has(Behavior::AcceptsEarlyEnvelope) || self.has(Behavior::QueuesEarlyEnvelope)
+    }
+
+    /// Response to an envelope that arrives before its block is imported.
+    pub(super) fn early_envelope(&self, uri: &Uri) -> Response {
+        self.state().refused.push(uri.to_string());
+        if self.has(Behavior::AcceptsEarlyEnvelope) {
+            return StatusCode::ACCEPTED.into_response();
+        }
+        // This is how Prysm responds.
+        refuse(StatusCode::BAD_REQUEST, &Chain::UNKNOWN_BLOCK.to_string())
     }
 
     /// Path and query of each request that a behavior has refused.

@@ -2,7 +2,7 @@
 
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
@@ -14,6 +14,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{SharedChain, SlotQuery, data, outcome, refuse};
+use crate::chain::Chain;
 
 pub(super) fn router() -> Router<SharedChain> {
     Router::new()
@@ -73,13 +74,22 @@ async fn produce(
 }
 
 async fn publish_envelope(
-    State(chain): State<SharedChain>,
+    State(shared): State<SharedChain>,
+    uri: Uri,
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
     let has_blobs = headers.get("eth-blob-data-included").is_some_and(|value| value == "true");
-    match chain.lock().submit_envelope(&body, has_blobs) {
+    let now = shared.now();
+    let is_stalled = shared.stalled_at().is_some();
+    if is_stalled {
+        return shared.conduct.early_envelope(&uri);
+    }
+
+    let outcome = shared.lock().submit_envelope(shared.node, &body, has_blobs, now);
+    match outcome {
         Ok(()) => StatusCode::OK.into_response(),
+        Err(rejection) if rejection == Chain::UNKNOWN_BLOCK => shared.conduct.early_envelope(&uri),
         Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),
     }
 }

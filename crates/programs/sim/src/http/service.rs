@@ -1,5 +1,7 @@
 //! Endpoints for blocks, aggregates and sync committee contributions.
 
+use std::time::Duration;
+
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -100,7 +102,7 @@ async fn publish_full(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    publish(&chain, false, &headers, &body)
+    publish(&chain, false, &headers, &body).await
 }
 
 async fn publish_blinded(
@@ -108,11 +110,17 @@ async fn publish_blinded(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    publish(&chain, true, &headers, &body)
+    publish(&chain, true, &headers, &body).await
 }
 
-/// Submits a signed block in SSZ to the chain.
-fn publish(shared: &SharedChain, blinded: bool, headers: &HeaderMap, body: &[u8]) -> Response {
+/// Submits a signed block in SSZ to the chain. From Gloas on, the first copy gets its response once
+/// the block is imported. Later copies get theirs at once, even during the import.
+async fn publish(
+    shared: &SharedChain,
+    blinded: bool,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Response {
     let version = headers.get("eth-consensus-version").and_then(|version| version.to_str().ok());
     let Some(fork) = ForkName::ALL.into_iter().find(|fork| Some(fork.as_str()) == version) else {
         return refuse(StatusCode::BAD_REQUEST, "header Eth-Consensus-Version is missing");
@@ -120,23 +128,31 @@ fn publish(shared: &SharedChain, blinded: bool, headers: &HeaderMap, body: &[u8]
 
     // From Gloas on, every block is published without its payload.
     let blinded = blinded || fork >= ForkName::Gloas;
-    let mut chain = shared.lock();
-    // `Ok(Some(header))` means that the block is valid, but its slot already had an accepted block.
-    let accepted = match Proposal::read_signed(chain.spec(), fork, blinded, body) {
-        Ok((proposal, signature)) => {
-            let is_duplicate = chain.has_proposal(proposal.header.slot);
-            chain
-                .submit_block(&proposal, &signature)
-                .map(|()| is_duplicate.then_some(proposal.header))
+    let spec = shared.lock().spec().clone();
+    let (proposal, signature) = match Proposal::read_signed(&spec, fork, blinded, body) {
+        Ok(signed) => signed,
+        Err(misshapen) => {
+            return refuse(StatusCode::BAD_REQUEST, &Rejection::from(misshapen).to_string());
         }
-        Err(misshapen) => Err(misshapen.into()),
     };
 
-    match accepted {
-        Ok(None) => StatusCode::OK.into_response(),
-        Ok(Some(repeated)) => shared.conduct.repeated_block(repeated.root(), repeated.slot),
-        Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),
+    let slot = proposal.header.slot;
+    let import_ms = {
+        let mut chain = shared.lock();
+        let is_duplicate = chain.has_proposal(slot);
+        if let Err(rejection) = chain.publish_block(&proposal, &signature, shared.now()) {
+            return refuse(StatusCode::BAD_REQUEST, &rejection.to_string());
+        }
+        if is_duplicate {
+            return shared.conduct.repeated_block(proposal.header.root(), slot);
+        }
+        chain.import_ms()
+    };
+
+    if spec.is_gloas(slot) {
+        tokio::time::sleep(Duration::from_millis(import_ms)).await;
     }
+    StatusCode::OK.into_response()
 }
 
 #[derive(Deserialize)]

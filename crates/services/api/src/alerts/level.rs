@@ -52,6 +52,7 @@ impl AlertKind {
             Self::ConnectionFlood { .. } => 5,
             Self::OperatorsNotReady { .. } => 7,
             Self::NoBuilders { .. } => 7,
+            Self::LargeBlocksAtRisk { .. } => 26,
             Self::SignerInNode { .. } => 7,
             Self::ChangeRequested { .. } => 9,
             Self::ClientFails { .. } => 10,

@@ -172,9 +172,8 @@ impl BeaconNode {
         Ok(None)
     }
 
-    /// `POST beacon/execution_payload_envelopes` in SSZ. A payload that the node already has counts
-    /// as accepted.
-    pub(crate) async fn publish_payload(
+    /// `POST beacon/execution_payload_envelopes` in SSZ. A 202 is returned as an error.
+    pub(crate) async fn post_envelope(
         &self,
         proposal: &Proposal,
         signature: &SignatureBytes,
@@ -183,7 +182,7 @@ impl BeaconNode {
         let with_blobs = if payload.with_blobs { "true" } else { "false" };
         let headers =
             [(CONSENSUS_VERSION, proposal.fork.as_str()), ("eth-blob-data-included", with_blobs)];
-        self.broadcast(PUBLISH, payload.bytes, &headers).await
+        self.http.post_ssz(PUBLISH, payload.bytes, &headers, self.block_request_timeout()).await
     }
 
     /// `POST validator/duties/ptc/{epoch}`: duties of these validators in the payload timeliness

@@ -222,8 +222,8 @@ impl BeaconNode {
 
         // Status 202 means that the node broadcast the block without importing it. That counts as a
         // success in two cases. From Fulu on, the builder publishes a blinded block itself, and
-        // this node imports it later. From Gloas on, other nodes may have imported the block, so
-        // its payload must still follow in time.
+        // this node imports it later. From Gloas on, the node may be importing another
+        // operator's copy of the block.
         let accepts_202_from = if proposal.blinded { ForkName::Fulu } else { ForkName::Gloas };
         match self.broadcast(route, proposal.published(signature), &headers).await {
             Err(BeaconError { problem: Problem::Status { status: 202, .. }, .. })
@@ -266,7 +266,7 @@ impl BeaconNode {
         }
     }
 
-    /// Returns the error for a node that did not respond in time to a block or a payload.
+    /// Returns the error for a node that did not respond in time to a block.
     pub(crate) fn publish_timeout_error(&self, within: Duration) -> BeaconError {
         self.timeout_error(PUBLISH, within)
     }
@@ -281,10 +281,9 @@ impl BeaconNode {
         self.http.error(route, Problem::Timeout { budget_ms })
     }
 
-    /// Submits a block or a payload for the node to broadcast. If the node already has it, that
-    /// counts as a success. A 202 is returned as an error, with [`NOT_IMPORTED`] before its
-    /// message.
-    pub(super) async fn broadcast(
+    /// Submits a block for the node to broadcast. If the node already has it, that counts as a
+    /// success. A 202 is returned as an error, with [`NOT_IMPORTED`] before its message.
+    async fn broadcast(
         &self,
         route: Route,
         body: Vec<u8>,
@@ -572,7 +571,7 @@ fn is_blinded(proposal: &Proposal) -> bool {
 
 /// Whether a node rejects a block, an envelope or an exit because it already has it. Each client
 /// uses its own text.
-fn is_already_known(message: &str) -> bool {
+pub(crate) fn is_already_known(message: &str) -> bool {
     const KNOWN: [&str; 12] = [
         "alreadyexists",
         "alreadyimported",

@@ -7,14 +7,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use hearth_beacon::{BeaconNode, BeaconNodes, Problem, Timeouts};
+use hearth_beacon::{BeaconNode, BeaconNodes, BlockId, BlockPayload, Problem, Timeouts};
 use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::{
     Announcement, BeaconFailure, BeaconRequest, BeaconResponse, RequestWithDeadline, SignedDuty,
 };
 use hearth_types::{
     ChainSpec, CommitteeIndex, Duty, DutyKind, Epoch, ExecutionAddress, ForkName,
-    NonSlashableMessage, PayloadAttestationMessage, Proposal, ProposerPreferences, Root,
+    NonSlashableMessage, PayloadAttestationMessage, Proposal, ProposerPreferences, Root, Shape,
     SignatureBytes, SignedObject, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey,
 };
 use serde_json::{Value, json};
@@ -208,21 +208,42 @@ async fn preferences_that_a_node_has_from_gossip_count_as_accepted() {
 }
 
 #[tokio::test]
-async fn fee_recipient_of_a_published_payload_is_read_from_ssz_or_json() {
+async fn fee_recipient_of_a_published_payload_is_read_from_ssz() {
     let node = node_of_gloas().await;
-    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
-    let paid = ExecutionAddress::new([9; 20]);
-    let in_json = json!({ "data": { "message": { "payload": { "fee_recipient": paid } } } });
-    for (act, expected) in [
-        (Act::Ssz("gloas", gloas_vector("signed_envelope")), Some(paid)),
-        (respond(200, &in_json), Some(paid)),
-        (missing(), None),
+    let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+    let signed = gloas_vector("signed_envelope");
+    let envelope = Shape::signed_envelope().part(&spec.preset, &signed, "message").unwrap();
+    let hash = envelope.part(&spec.preset, "payload").unwrap().part(&spec.preset, "block_hash");
+    let hash = Root::new(hash.unwrap().array().unwrap());
+
+    for (act, asked, expected) in [
+        (Act::Ssz("gloas", signed.clone()), hash, Some(ExecutionAddress::new([9; 20]))),
+        (Act::Ssz("gloas", signed.clone()), Root::new([0xee; 32]), None),
+        (missing(), hash, None),
     ] {
         node.script("/eth/v1/beacon/execution_payload_envelopes/77", [act]);
-        let response =
-            ask(&nodes, PLENTY_MS, BeaconRequest::PayloadRecipient { slot: Slot::new(77) }).await;
-        assert_eq!(response, BeaconResponse::PayloadRecipient(Ok(expected)));
+        let payload = nodes.published_payload(Slot::new(77), asked).await;
+        assert_eq!(payload.ok().map(|payload| payload.fee_recipient), expected);
     }
+}
+
+#[tokio::test]
+async fn recorded_bid_and_envelope_show_who_built_the_payload_and_whom_it_pays() {
+    let Some((folder, node, nodes, _)) = replay_gloas().await else { return };
+    let published = |name: &str| {
+        let data = &json_file(&folder.join(name))["request_body"];
+        respond(200, &json!({ "version": "gloas", "data": data }))
+    };
+    node.script("/eth/v2/beacon/blocks/head", [published("POST_eth_v2_beacon_blocks.json")]);
+    let asked = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
+    let block = asked.block(BlockId::Head).await.unwrap().unwrap();
+    let Some(BlockPayload::Bid(bid)) = block.payload else { panic!("no bid in {block:?}") };
+    assert!(!bid.is_from_builder());
+
+    let path = format!("/eth/v1/beacon/execution_payload_envelopes/{}", block.slot);
+    node.script(&path, [published("POST_eth_v1_beacon_execution_payload_envelopes.json")]);
+    let payload = nodes.published_payload(block.slot, bid.block_hash).await.unwrap();
+    assert_eq!(payload.fee_recipient, ExecutionAddress::new([0x11; 20]));
 }
 
 #[tokio::test]
@@ -318,6 +339,49 @@ async fn block_is_proposed_only_with_its_own_payload() {
         let proposal = block(&nodes, budget_ms).await;
         assert_eq!(proposal.map(|proposal| proposal.payload.is_some()).ok(), expected, "{name}");
     }
+}
+
+#[tokio::test]
+async fn refused_payload_is_sent_again_a_few_times_until_it_is_due() {
+    const ENVELOPES: &str = "/eth/v1/beacon/execution_payload_envelopes";
+    let refused = |status, message: &str| respond(status, &json!({ "message": message }));
+    let accepted = || Act::Say(200, String::new());
+    let duplicate = || refused(400, "Already received execution payload envelope");
+
+    let check = async |name: &str, acts: Vec<Act>, is_accepted: bool| {
+        let node = node_of_gloas().await;
+        node.script(ENVELOPES, acts);
+        let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+        let block = Proposal::read(&spec, ForkName::Gloas, false, gloas_vector("contents").into());
+        let block = Arc::new(block.unwrap());
+        let slot = block.header.slot;
+        let root = block.header.root();
+        let message = json!({ "slot": slot, "parent_root": block.header.parent_root });
+        let header = json!({ "root": root, "canonical": true, "header": { "message": message } });
+        node.script(
+            &format!("/eth/v1/beacon/headers/{root}"),
+            [respond(200, &json!({ "data": header }))],
+        );
+
+        let finished = SignedDuty::Payload(block, SignatureBytes::new([5; 96]));
+        let query =
+            BeaconRequest::Submit { duty: Duty { slot, kind: DutyKind::Payload }, finished };
+        let now = spec.slot_start(slot);
+        let until = now.saturating_add(PLENTY_MS);
+        let response = nodes.answer(RequestWithDeadline { query, until }, now).await;
+        assert_eq!(answered(response).is_ok(), is_accepted, "{name}");
+        node.seen(ENVELOPES).len()
+    };
+
+    let attempts = tokio::join!(
+        check("known from another operator", vec![duplicate()], true),
+        check("status 202", vec![Act::Say(202, String::new()), accepted()], true),
+        check("status 400", vec![refused(400, "no"), accepted()], true),
+        check("status 500", vec![refused(500, "no"), accepted()], true),
+        check("only ever 202", vec![Act::Say(202, String::new())], false),
+        check("queued without its blobs", vec![refused(400, "no"), duplicate()], false),
+    );
+    assert!(matches!(attempts, (1, 2, 2, 2, 2..=8, 2..=8)), "{attempts:?}");
 }
 
 #[tokio::test]

@@ -219,7 +219,11 @@ async fn missing_or_other_payload_does_not_count_as_one_without_withdrawals() {
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
     let [hash, other] = [1, 2].map(|byte| Root::new([byte; 32]));
     let envelope = |hash: Root| {
-        let payload = json!({ "block_hash": hash, "withdrawals": [{ "validator_index": "7", "amount": "5" }] });
+        let payload = json!({
+            "block_hash": hash,
+            "fee_recipient": format!("0x{}", "09".repeat(20)),
+            "withdrawals": [{ "validator_index": "7", "amount": "5" }],
+        });
         respond(200, &json!({ "data": { "message": { "payload": payload } } }))
     };
     let withdrawal = Withdrawal { validator_index: ValidatorIndex::new(7), amount: Gwei::new(5) };
@@ -230,7 +234,8 @@ async fn missing_or_other_payload_does_not_count_as_one_without_withdrawals() {
         (37, respond(404, &json!({ "message": "not found" })), None),
     ] {
         node.script(&format!("/eth/v1/beacon/execution_payload_envelopes/{slot}"), [response]);
-        assert_eq!(nodes.withdrawals(Slot::new(slot), hash).await.ok(), expected, "slot {slot}");
+        let payload = nodes.published_payload(Slot::new(slot), hash).await;
+        assert_eq!(payload.ok().map(|payload| payload.withdrawals), expected, "slot {slot}");
     }
 }
 

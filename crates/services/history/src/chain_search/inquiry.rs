@@ -2,13 +2,18 @@
 //! I/O.
 //!
 //! The first block after a slot also shows how many validators of the whole network attested on
-//! time.
+//! time. From Gloas on, it also decides a proposal, which needs its payload on chain too.
 
 use hearth_api::duty::{NetworkVotes, OnChain};
 use hearth_beacon::{Block, Committee, CommitteePositions, last_block_for};
-use hearth_types::{ChainSpec, Duty, DutyKind, Slot, SyncDuty, ValidatorIndex};
+use hearth_types::{ChainSpec, Duty, DutyKind, ExecutionAddress, Slot, SyncDuty, ValidatorIndex};
 
+use super::payload::PayloadInquiry;
 use super::search::ChainRequest;
+
+/// A block doesn't fit the fork or the blocks that were read before it, because of a reorg or a
+/// wrong response. The inquiry has been restarted.
+pub(super) struct InconsistentBlock;
 
 /// The search for one duty, with its result so far.
 pub(super) struct Inquiry {
@@ -21,13 +26,17 @@ pub(super) struct Inquiry {
     places: Option<CommitteePositions>,
     /// Each validator's positions in the sync committee, in the order of `validators`.
     sync_places: Option<Vec<Vec<u64>>>,
+    /// The payload of a Gloas proposal. It outlasts a restart, so that it's only downloaded once.
+    /// It's boxed because few duties have one.
+    payload: Option<Box<PayloadInquiry>>,
 }
 
 impl Inquiry {
     pub(super) fn new(duty: Duty, validators: Vec<ValidatorIndex>) -> Self {
         let found = OnChain::default();
         let next = duty.slot;
-        let mut inquiry = Self { duty, validators, found, next, places: None, sync_places: None };
+        let mut inquiry =
+            Self { duty, validators, found, next, places: None, sync_places: None, payload: None };
         inquiry.restart();
         inquiry
     }
@@ -70,17 +79,22 @@ impl Inquiry {
     }
 
     /// Handles the block at the slot `self.next`. `block` is `None` if that slot is empty.
-    pub(super) fn read(&mut self, spec: &ChainSpec, block: Option<&Block>) {
+    pub(super) fn read(
+        &mut self,
+        spec: &ChainSpec,
+        block: Option<&Block>,
+    ) -> Result<(), InconsistentBlock> {
         let slot = self.next;
         self.next = slot.next();
 
         match (self.duty.kind, block) {
-            (DutyKind::Proposer, _) => {
-                let is_own = |proposer: &ValidatorIndex| {
-                    block.is_some_and(|block| block.proposer_index == *proposer)
-                };
-                self.settle(0, self.validators.iter().map(is_own).collect());
+            (DutyKind::Proposer, _) if slot == self.duty.slot => {
+                return self.read_proposal(spec, block);
             }
+            (DutyKind::Proposer, Some(next)) => return self.read_block_after_proposal(next),
+            // An empty slot leaves the payload to the next block.
+            (DutyKind::Proposer, None) => {}
+
             (DutyKind::SyncMessage, Some(Block { sync_bits: Some(bits), .. })) => {
                 let is_set = |place: &u64| {
                     let byte = usize::try_from(place / 8).ok().and_then(|at| bits.get(at));
@@ -102,13 +116,71 @@ impl Inquiry {
                 self.found.settled = has_all || slot >= last_block_for(spec, self.duty.slot);
             }
         }
+        Ok(())
+    }
+
+    /// Handles the block in a proposal's own slot.
+    fn read_proposal(
+        &mut self,
+        spec: &ChainSpec,
+        block: Option<&Block>,
+    ) -> Result<(), InconsistentBlock> {
+        let is_own = |proposer: &ValidatorIndex| {
+            block.is_some_and(|block| block.proposer_index == *proposer)
+        };
+        self.settle(0, self.validators.iter().map(is_own).collect());
+
+        if let Some(block) = block
+            && self.validators.contains(&block.proposer_index)
+            && spec.is_gloas(self.duty.slot)
+        {
+            let earlier = self.payload.as_deref().copied();
+            let Some(payload) = PayloadInquiry::new(block, earlier) else {
+                self.restart();
+                return Err(InconsistentBlock);
+            };
+            self.payload = Some(Box::new(payload));
+            self.found.payload = Some(payload.found);
+            self.found.settled = false;
+        }
+        Ok(())
+    }
+
+    /// Settles a proposal by whether the `next` block builds on its payload.
+    fn read_block_after_proposal(&mut self, next: &Block) -> Result<(), InconsistentBlock> {
+        let included = self.payload.as_ref().and_then(|payload| payload.is_included_by(next));
+        let (Some(payload), Some(_)) = (&mut self.payload, included) else {
+            self.restart();
+            return Err(InconsistentBlock);
+        };
+
+        payload.found.included = included;
+        self.found.payload = Some(payload.found);
+        self.found.settled = true;
+        if self.found.has_lost_payload() {
+            self.found.delays.fill(None);
+        }
+        Ok(())
+    }
+
+    /// The payload of a proposal whose block has been found since the last restart.
+    pub(super) fn payload(&self) -> Option<&PayloadInquiry> {
+        self.found.payload.and(self.payload.as_deref())
+    }
+
+    /// Handles the fee recipient of [`Self::payload`], which is `None` if the request failed.
+    pub(super) fn record_payload_lookup(&mut self, fee_recipient: Option<ExecutionAddress>) {
+        if let Some(payload) = &mut self.payload {
+            payload.record_lookup(fee_recipient);
+            self.found.payload = Some(payload.found);
+        }
     }
 
     /// Settles a duty that can only be in one block, `delay` slots after the duty. `included` says
     /// for each validator whether that block has it.
     fn settle(&mut self, delay: u8, included: Vec<bool>) {
         let delays = included.into_iter().map(|is_included| is_included.then_some(delay)).collect();
-        self.found = OnChain { delays, best: Some(delay), settled: true, network: None };
+        self.found = OnChain { delays, best: Some(delay), settled: true, ..OnChain::default() };
     }
 
     /// Records the inclusion delay of each validator whose attestation first appears in `block`.

@@ -10,9 +10,13 @@ use std::sync::Arc;
 
 use hearth_api::duty::OnChain;
 use hearth_beacon::{Block, CommitteePositions};
-use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, Slot, SyncDuty, ValidatorIndex};
+use hearth_types::{
+    ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, ForkName, Root, Slot, SyncDuty,
+    ValidatorIndex,
+};
 
 use super::inquiry::Inquiry;
+use super::payload::PayloadInquiry;
 use crate::chain_search::DutyQuery;
 use crate::history::DutyOwner;
 
@@ -42,7 +46,8 @@ pub struct FoundDuty {
     pub duty: Duty,
     /// Result on the chain so far.
     pub on_chain: OnChain,
-    /// The settled result that was reported earlier, if a reorg has changed it.
+    /// The settled result that was reported earlier, if a reorg has changed it or a payload's fee
+    /// recipient has become known since.
     pub replaces: Option<OnChain>,
     /// For an unseen duty, its validators.
     pub unseen: Option<Vec<ValidatorIndex>>,
@@ -212,46 +217,104 @@ impl Search {
         // `None` sorts first, so no slot counts as final until a finalized slot is known.
         let is_final = Some(slot) <= self.finalized[0];
 
-        self.duties.retain(|(duty, owner), Entry { inquiry, settled, is_unseen, .. }| {
+        self.duties.retain(|(duty, owner), entry| {
             // Skip the duties that aren't waiting for this block. One that still needs its
             // committees requests the block again later.
-            if inquiry.next_request(spec) != Some(ChainRequest::Block(slot)) {
+            if entry.inquiry.next_request(spec) != Some(ChainRequest::Block(slot)) {
                 return true;
             }
 
-            let before = inquiry.found.clone();
-            let is_first = settled.is_none() && !*is_unseen;
-            inquiry.read(spec, block);
-            let found = &inquiry.found;
+            let before = entry.inquiry.found.clone();
+            if entry.inquiry.read(spec, block).is_err() {
+                // Start over in the next round, when the beacon nodes may have settled on a chain.
+                entry.failures = entry.failures.saturating_add(1);
+                self.unanswered.insert(ChainRequest::Block(duty.slot));
+                return true;
+            }
 
             // A sync committee message can only be in the next slot's block. If there's no such
             // block, the message costs nothing, and the search ends without settling.
-            let is_open = duty.kind == DutyKind::SyncMessage && !found.settled;
-
-            // Report a settled result if it's new or different. Report progress only until the
-            // first settled result, and not for unseen duties.
-            let is_news = match found.settled {
-                true => settled.as_ref() != Some(found),
-                false => is_first && (*found != before || is_open),
-            };
-            if is_news {
-                let replaces = if found.settled { settled.replace(found.clone()) } else { None };
-                let unseen = is_unseen.then(|| inquiry.validators.clone());
-                results.push(FoundDuty {
-                    owner: *owner,
-                    duty: *duty,
-                    on_chain: found.clone(),
-                    replaces,
-                    unseen,
-                });
-            }
+            let is_settled = entry.inquiry.found.settled;
+            let is_open = duty.kind == DutyKind::SyncMessage && !is_settled;
+            let has_progress = entry.inquiry.found != before || is_open;
+            results.extend(entry.take_news(*duty, *owner, has_progress));
 
             // Keep the duty until it has been settled from a finalized block.
-            !(is_open || (found.settled && is_final))
+            let is_complete = is_settled && is_final && entry.missing_payload().is_none();
+            !(is_open || is_complete)
         });
         results
     }
+
+    /// The slot and hash of a self-built payload to request for its fee recipient. Payloads whose
+    /// requests keep failing come last.
+    pub fn missing_payload(&self) -> Option<(Slot, Root)> {
+        let missing = self.duties.iter().filter_map(|((duty, _), entry)| {
+            let payload = entry.inquiry.payload()?;
+            Some((payload.failed_lookups(), duty.slot, payload.missing_payload()?))
+        });
+        missing.min().map(|(_, slot, hash)| (slot, hash))
+    }
+
+    /// Handles the fee recipient of the payload in `slot`. Returns the results that have changed.
+    pub fn payload(&mut self, slot: Slot, fee_recipient: ExecutionAddress) -> Vec<FoundDuty> {
+        let mut results = Vec::new();
+        for ((duty, owner), entry) in self.missing_payload_in(slot) {
+            entry.inquiry.record_payload_lookup(Some(fee_recipient));
+            results.extend(entry.take_news(*duty, *owner, true));
+        }
+        results
+    }
+
+    /// Handles a failed request for the payload in `slot`. Returns `true` if that was the last
+    /// attempt, so that it stays unknown whom the block paid.
+    pub fn payload_unanswered(&mut self, slot: Slot) -> bool {
+        let mut is_given_up = false;
+        for (_, Entry { inquiry, .. }) in self.missing_payload_in(slot) {
+            inquiry.record_payload_lookup(None);
+            is_given_up |= inquiry.payload().is_some_and(PayloadInquiry::is_recipient_given_up);
+        }
+        is_given_up
+    }
+
+    /// The searches that are waiting for the payload in `slot`.
+    fn missing_payload_in(
+        &mut self,
+        slot: Slot,
+    ) -> impl Iterator<Item = (&(Duty, DutyOwner), &mut Entry)> {
+        let entries = self.duties.iter_mut();
+        entries.filter(move |((duty, _), entry)| {
+            duty.slot == slot && entry.missing_payload().is_some()
+        })
+    }
 }
 
+impl Entry {
+    fn missing_payload(&self) -> Option<Root> {
+        self.inquiry.payload()?.missing_payload()
+    }
+
+    /// Returns the result if it should be reported. A settled result is reported if it's new or
+    /// different. Progress is only reported until the first settled result, and not for unseen
+    /// duties.
+    fn take_news(&mut self, duty: Duty, owner: DutyOwner, has_progress: bool) -> Option<FoundDuty> {
+        let found = &self.inquiry.found;
+        let is_news = if found.settled {
+            self.settled.as_ref() != Some(found)
+        } else {
+            has_progress && self.settled.is_none() && !self.is_unseen
+        };
+        if !is_news {
+            return None;
+        }
+
+        let replaces = if found.settled { self.settled.replace(found.clone()) } else { None };
+        let unseen = self.is_unseen.then(|| self.inquiry.validators.clone());
+        Some(FoundDuty { owner, duty, on_chain: found.clone(), replaces, unseen })
+    }
+}
+
+#[cfg(test)]
+mod payload_tests;
 #[cfg(test)]
 mod tests;

@@ -3,7 +3,8 @@
 //! A month can have hundreds of thousands of successful duties, so these are stored in a short
 //! form: a JSON array that leaves out what is already in the row's other columns. Versions that
 //! don't know this form skip such duties in lists, but still have the totals. Duties that this node
-//! missed are stored as full JSON objects, so that every version can list them.
+//! missed are stored as full JSON objects, so that every version can list them. So are blocks with
+//! a result for their payload, which the short form has no room for.
 
 use std::mem::replace;
 
@@ -85,7 +86,7 @@ impl CompactDuty {
 
         let Trace { fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms } = record.trace;
         let on_chain =
-            record.on_chain.as_ref().map(|OnChain { delays, best, settled, network }| {
+            record.on_chain.as_ref().map(|OnChain { delays, best, settled, network, .. }| {
                 let mut short = delays.clone();
                 short.dedup();
                 let short = if short.len() == 1 { short } else { delays.clone() };
@@ -126,7 +127,7 @@ impl CompactDuty {
                 _ => delays,
             };
             let network = network.map(|[on_time, of]| NetworkVotes { on_time, of });
-            OnChain { delays, best, settled, network }
+            OnChain { delays, best, settled, network, payload: None }
         });
 
         DutyRecord {
@@ -148,7 +149,7 @@ impl CompactDuty {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::duty::DutyStage;
+    use hearth_api::duty::{DutyStage, PayloadOnChain};
     use hearth_status::Miss;
     use rusqlite::{Connection, params};
 
@@ -189,6 +190,7 @@ mod tests {
             best: Some(1),
             settled: true,
             network: Some(NETWORK),
+            payload: None,
         };
         DutyRecord { on_chain: Some(on_chain), ..record }
     }
@@ -204,6 +206,16 @@ mod tests {
             arrived: 1,
             missing: &[],
         };
+        let payload =
+            PayloadOnChain { from_builder: false, included: Some(false), fee_recipient: None };
+        let lost_payload = DutyRecord {
+            on_chain: Some(OnChain {
+                delays: vec![None],
+                payload: Some(payload),
+                ..OnChain::default()
+            }),
+            ..done(1, DutyKind::Proposer, vec![7])
+        };
         let connection = Connection::open_in_memory().unwrap();
         for (name, record, is_short) in [
             ("done", three(), true),
@@ -214,6 +226,7 @@ mod tests {
             ("a large index", done(1, DutyKind::Attester, vec![u64::MAX]), false),
             ("another count", DutyRecord { validator_count: 4, ..three() }, false),
             ("missed", DutyRecord { outcome: miss.outcome(), ..three() }, false),
+            ("lost payload", lost_payload, false),
         ] {
             let text = text_of(&record).unwrap();
             assert_eq!(text.starts_with('['), is_short, "{name}: {text}");

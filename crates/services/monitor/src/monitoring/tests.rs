@@ -61,7 +61,13 @@ async fn registered() -> MetricsRegistry {
     });
     cluster.count_on_chain_result(
         duty,
-        &OnChain { delays: vec![Some(1), None], best: Some(1), settled: true, network: None },
+        &OnChain {
+            delays: vec![Some(1), None],
+            best: Some(1),
+            settled: true,
+            network: None,
+            payload: None,
+        },
         None,
     );
     cluster.set_month(Some(Fraction { part: 22_000, whole: 67_500 }), std::iter::empty());

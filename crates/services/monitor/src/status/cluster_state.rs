@@ -5,6 +5,7 @@
 //! entry, and the *strip* is the row of marks for the latest duties.
 
 mod doppelganger;
+mod fee_recipients;
 mod refusal;
 mod self_reports;
 mod validators;
@@ -12,6 +13,7 @@ mod wait;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fee_recipients::{FeeRecipientCheck, replaced_recipient};
 use hearth_api::absence::AbsencesView;
 use hearth_api::beacons::BeaconView;
 use hearth_api::cluster::{ClusterReply, ValidatorDetail};
@@ -95,6 +97,7 @@ pub(super) struct ClusterState {
     /// operator that announced it.
     announced: Vec<(u8, StakeAnnouncement)>,
     dependencies: DependencyFacts,
+    fee_recipients: FeeRecipientCheck,
 }
 
 impl ClusterState {
@@ -124,6 +127,7 @@ impl ClusterState {
             deposit: DepositFacts::default(),
             announced: Vec::new(),
             dependencies: DependencyFacts::default(),
+            fee_recipients: FeeRecipientCheck::default(),
         }
     }
 
@@ -247,6 +251,7 @@ impl ClusterState {
         spec: Option<&ChainSpec>,
         now: UnixMillis,
     ) -> Option<DutyResult> {
+        self.fee_recipients.follow_from(now);
         match event {
             // The alert tracker handles these.
             ClusterEvent::SsvRead(_) | ClusterEvent::ConnectionsRejected(..) => {}
@@ -288,9 +293,21 @@ impl ClusterState {
             ClusterEvent::FeeRecipients(paid) => {
                 let paid: BTreeMap<ValidatorPubkey, ExecutionAddress> = paid.into_iter().collect();
                 for validator in &mut self.facts.validators {
-                    if let Some(paid) = paid.get(&validator.pubkey) {
-                        validator.fee_recipient = checksum_address(paid);
+                    let Some(new) = paid.get(&validator.pubkey).map(checksum_address) else {
+                        continue;
+                    };
+                    if let Some(former) = replaced_recipient(validator, &new) {
+                        self.fee_recipients.replace_in_cluster(validator.pubkey, former, now);
                     }
+                    validator.fee_recipient = new;
+                }
+                self.fee_recipients.forget_old(now);
+            }
+            ClusterEvent::FormerFeeRecipients(recipients) => {
+                // What looked like a change at startup may have happened long ago.
+                self.fee_recipients.forget_all();
+                for (validator, former) in recipients {
+                    self.fee_recipients.replace_in_cluster(validator, former, now);
                 }
             }
             ClusterEvent::Contradicted(operator) => mark_equivocated(cluster, operator, now),
@@ -309,6 +326,9 @@ impl ClusterState {
                     }
                 }
 
+                if let DutyEvent::WrongFeeRecipient { duty, .. } = &report {
+                    self.fee_recipients.mark_reported(duty.slot);
+                }
                 if let DutyEvent::Equivocated { operator, .. } = &report {
                     mark_equivocated(cluster, *operator, now);
                 }
@@ -348,11 +368,15 @@ impl ClusterState {
                 // Validators that were already known keep their on-chain details.
                 let mut known: BTreeMap<_, _> =
                     self.facts.validators.drain(..).map(|known| (known.pubkey, known)).collect();
-                let merge = |new: ValidatorDetail| match known.remove(&new.pubkey) {
-                    Some(known) => ValidatorDetail { fee_recipient: new.fee_recipient, ..known },
-                    None => new,
+                let merge = |new: ValidatorDetail| {
+                    let Some(known) = known.remove(&new.pubkey) else { return new };
+                    if let Some(former) = replaced_recipient(&known, &new.fee_recipient) {
+                        self.fee_recipients.replace_in_committee(known.pubkey, former, now);
+                    }
+                    ValidatorDetail { fee_recipient: new.fee_recipient, ..known }
                 };
                 self.facts.validators = members.into_iter().map(merge).collect();
+                self.fee_recipients.forget_old(now);
                 cluster.validators = u32::try_from(self.facts.validators.len()).unwrap_or(u32::MAX);
                 self.update_tenures(spec, now);
             }
@@ -433,6 +457,10 @@ impl ClusterState {
     fn apply_view_part(&mut self, cluster: &mut ClusterView, part: ViewPart) {
         match part {
             ViewPart::LacksBuilders => cluster.gloas.lacks_builders = true,
+            ViewPart::NeedWholeBlocks(operators) => {
+                let numbers = operators.iter().map(|operator| operator.share().get());
+                cluster.gloas.need_whole_blocks = numbers.collect();
+            }
             ViewPart::IgnoresBuilderUrls => cluster.ignores_builder_urls = true,
             ViewPart::Router(router) => cluster.router = router,
             ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,

@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 use hearth_api::commands::MAX_DUTIES;
 use hearth_api::duty::{
     DUTY_UNKNOWN, DutyMark, DutyOutcome, DutyRecord, DutyStage, Mark, OnChain, PLANNED_PAUSE,
-    Trace, is_judged_by_chain,
+    PayloadOnChain, Trace, is_judged_by_chain,
 };
 use hearth_api::view::{OperatorStatus, STRIP_DUTIES};
 use hearth_duties::{DutyEvent, Stage};
@@ -220,13 +220,25 @@ impl DutyLog {
         if !is_explained && record.mark() == Mark::Missed {
             self.unreported.insert(duty);
         }
+        warn_about_payload(&record, None);
         Some(DutyResult::Unseen(record))
     }
 
     /// Records a duty's on-chain result. Returns `None` if the duty is unknown, or the result
     /// doesn't fit it or adds nothing new.
-    pub(super) fn record_on_chain(&mut self, duty: Duty, on_chain: OnChain) -> Option<DutyResult> {
+    pub(super) fn record_on_chain(
+        &mut self,
+        duty: Duty,
+        mut on_chain: OnChain,
+    ) -> Option<DutyResult> {
         let record = &mut **self.records.get_mut(&duty)?;
+
+        // The search starts over after a restart, when the payload may no longer be available.
+        let known_payload = record.on_chain.as_ref().and_then(|known| known.payload);
+        if let (Some(payload), Some(known)) = (&mut on_chain.payload, known_payload) {
+            payload.fee_recipient = payload.fee_recipient.or(known.fee_recipient);
+        }
+
         let is_as_recent =
             |known: &OnChain| *known == on_chain || (known.settled && !on_chain.settled);
         if record.validators.len() != on_chain.delays.len()
@@ -236,11 +248,15 @@ impl DutyLog {
         }
 
         let was_missed = record.mark() == Mark::Missed;
+        let is_absent = on_chain.payload.is_none();
         record.on_chain = Some(on_chain);
         if record.mark() == Mark::Missed && !was_missed && is_counted(record) {
-            tracing::warn!(%duty, validators = record.validator_count, "duty not on the chain");
+            if is_absent {
+                tracing::warn!(%duty, validators = record.validator_count, "duty not on the chain");
+            }
             self.unreported.insert(duty);
         }
+        warn_about_payload(record, known_payload);
         Some(DutyResult::Corrected(record.clone()))
     }
 
@@ -264,7 +280,8 @@ impl DutyLog {
         });
 
         let awaits_chain = |record: &DutyRecord| {
-            let is_open = record.outcome != DutyOutcome::Sent && record.on_chain.is_none();
+            let is_open = record.outcome != DutyOutcome::Sent
+                && record.on_chain.as_ref().is_none_or(OnChain::awaits_payload);
             is_open && is_judged_by_chain(record.kind) && record.slot >= awaited_from
         };
         let records = &self.records;
@@ -375,6 +392,22 @@ impl DutyLog {
 /// Whether a duty should be listed and stored. That is true for all but foreign duties.
 pub(super) fn is_counted(record: &DutyRecord) -> bool {
     !matches!(&record.outcome, DutyOutcome::Missed { code, .. } if code == OF_OTHER_PROGRAM)
+}
+
+/// Logs a warning if the chain has skipped a proposal's payload, unless that was `known` before.
+fn warn_about_payload(record: &DutyRecord, known: Option<PayloadOnChain>) {
+    let Some(payload) = record.on_chain.as_ref().and_then(|found| found.payload) else { return };
+    let is_skipped = |payload: PayloadOnChain| payload.included == Some(false);
+    let is_news = is_skipped(payload) && !known.is_some_and(is_skipped);
+    if !is_news || record.kind != DutyKind::Proposer || !is_counted(record) {
+        return;
+    }
+
+    if payload.from_builder {
+        tracing::warn!(slot = %record.slot, "builder did not deliver its payload");
+    } else {
+        tracing::warn!(slot = %record.slot, "block lost its payload");
+    }
 }
 
 /// New record of a duty.

@@ -138,6 +138,9 @@ pub enum ClusterEvent {
     SsvRead(bool),
     /// Fee recipients of the validators, if they differ from the lock.
     FeeRecipients(Vec<(ValidatorPubkey, ExecutionAddress)>),
+    /// The fee recipients that were replaced shortly before the cluster started, and that its
+    /// blocks may still pay.
+    FormerFeeRecipients(Vec<(ValidatorPubkey, ExecutionAddress)>),
     /// An operator has signed two statements to the cluster that contradict each other.
     Contradicted(OperatorIndex),
     /// Progress of a duty.

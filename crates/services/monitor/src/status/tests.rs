@@ -209,8 +209,13 @@ async fn votes_of_an_old_client_reach_no_metric() {
         node.task.handle_cluster(ID, ClusterEvent::SigningReadiness(readiness), now);
         node.simulate(epoch * SLOTS..(epoch + 1) * SLOTS + 1, false);
 
-        let on_chain =
-            OnChain { delays: vec![Some(1)], best: Some(1), settled: true, network: None };
+        let on_chain = OnChain {
+            delays: vec![Some(1)],
+            best: Some(1),
+            settled: true,
+            network: None,
+            payload: None,
+        };
         let unseen = Some(vec![ValidatorIndex::new(7)]);
         let found =
             FoundDuty { owner: DutyOwner::Cluster(ID), duty, on_chain, replaces: None, unseen };
@@ -241,7 +246,13 @@ async fn chain_corrects_the_last_duty_of_a_committee_that_has_ended() {
 
     let now = UnixMillis::new((10 * SLOTS + 2) * SLOT_MS);
     node.task.handle(StatusEvent::ClusterClosed(ID), now);
-    let on_chain = OnChain { delays: vec![Some(1)], best: Some(1), settled: true, network: None };
+    let on_chain = OnChain {
+        delays: vec![Some(1)],
+        best: Some(1),
+        settled: true,
+        network: None,
+        payload: None,
+    };
     node.task.handle_finding(
         ID,
         Finding::OnChain(Duty::attester(Slot::new(10 * SLOTS)), on_chain.clone()),
@@ -344,8 +355,13 @@ async fn chain_decides_about_duties_that_this_node_did_not_know() {
         let asked: Vec<u64> = asked.collect();
         assert_eq!(asked, [20, 21, 22]);
         for epoch in asked {
-            let on_chain =
-                OnChain { delays: vec![delay], best: Some(1), settled: true, network: None };
+            let on_chain = OnChain {
+                delays: vec![delay],
+                best: Some(1),
+                settled: true,
+                network: None,
+                payload: None,
+            };
             let duty = Duty::attester(Slot::new(epoch * SLOTS));
             let unseen = Finding::Unseen(duty, vec![ValidatorIndex::new(7)], on_chain);
             node.task.handle_finding(ID, unseen, UnixMillis::new(24 * SLOTS * SLOT_MS));
@@ -606,3 +622,5 @@ async fn frequent_events_share_an_update_and_others_get_one_at_once() {
         (NodeState::Stopping, SHOW_DELAY)
     );
 }
+
+mod payloads;

@@ -56,6 +56,8 @@ pub enum ViewPart {
     Described(Descriptions),
     /// A validator client has the key shares of this operator.
     HasValidatorClient,
+    /// The connected operators that need whole blocks, with their payloads and blobs.
+    NeedWholeBlocks(Vec<OperatorIndex>),
     /// Operators that keep signing attestations without their selection proofs.
     WithoutSelections(BTreeSet<ShareIndex>),
     /// How many late or missed attestations the cluster's charter (the operators' agreement)

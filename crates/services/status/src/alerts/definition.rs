@@ -64,6 +64,7 @@ pub(crate) enum Steps<'a> {
         missing: &'a [String],
     },
     DutiesMissed,
+    LostPayload,
     OperatorOffline {
         seat: u8,
         name: &'a str,

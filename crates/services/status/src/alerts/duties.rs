@@ -1,14 +1,14 @@
 //! Tracks a cluster's recent duties, to tell an occasional miss from a pattern that needs an alert.
 //!
 //! An alert starts when one validator misses several duties in a row, when the success rate is too
-//! low, or when a single block is lost. Misses don't count during a planned pause, or for a
-//! *stopped* validator, which the cluster deliberately doesn't sign for because another client
-//! does.
+//! low, or when a single block or its self-built payload is lost. Misses don't count during a
+//! planned pause, or for a *stopped* validator, which the cluster deliberately doesn't sign for
+//! because another client does.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use hearth_api::duty::{DutyRecord, DutyStage};
-use hearth_types::{DutyKind, ValidatorIndex};
+use hearth_api::duty::{DutyRecord, DutyStage, OnChain};
+use hearth_types::{DutyKind, Slot, ValidatorIndex};
 
 use super::engine::AlertVerdict;
 
@@ -76,6 +76,8 @@ pub(super) struct DutyTracker {
     recent: VecDeque<(u64, bool)>,
     /// The due time of the latest missed block proposal. A single one is enough for an alert.
     lost_block_ms: Option<u64>,
+    /// The due time and slot of the latest proposal whose block is on chain without its payload.
+    lost_payload: Option<(u64, Slot)>,
     /// Misses since the problem started.
     missed: u32,
     /// Successful duties in a row.
@@ -131,6 +133,19 @@ impl DutyTracker {
                 streak.is_bad |= streak.missed >= MISSES_TO_START;
             }
         }
+    }
+
+    /// Remembers a missed duty if its cause is a lost payload.
+    pub(super) fn note_lost_payload(&mut self, duty: &DutyRecord) {
+        if duty.on_chain.as_ref().is_some_and(OnChain::has_lost_payload) {
+            self.lost_payload = self.lost_payload.max(Some((duty.due_ms, duty.slot)));
+        }
+    }
+
+    /// The slot of the latest missed proposal, if only its payload was lost.
+    pub(super) fn lost_payload(&self) -> Option<u64> {
+        let (due_ms, slot) = self.lost_payload?;
+        (self.lost_block_ms == Some(due_ms)).then_some(slot.get())
     }
 
     /// Excuses all misses up to `now_ms` if the cluster is in a planned pause.

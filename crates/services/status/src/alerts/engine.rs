@@ -16,7 +16,7 @@ use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::feature::Feature;
 use hearth_api::text::plain;
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorStatus, StartStep};
-use hearth_types::{ClusterId, ShareIndex, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, ShareIndex, ValidatorIndex};
 
 use super::away::{self, Absence};
 use super::duties::{DutyTracker, MissedStages};
@@ -129,6 +129,7 @@ pub(super) enum Cause {
     ForkMissing,
     OperatorsLackFork(ClusterId),
     OperatorsNotReady(ClusterId),
+    LargeBlocksAtRisk(ClusterId),
     NoBuilders(ClusterId),
     ClockOff,
     DiskLow,
@@ -209,6 +210,11 @@ impl AlertEngine {
 
     /// Records the result of a duty. A duty whose result isn't known yet is ignored.
     pub fn record_duty(&mut self, duty: &DutyRecord) {
+        // A payload counts as part of its block proposal, which every operator has a record of.
+        if duty.kind == DutyKind::Payload {
+            return;
+        }
+
         let tracker = self.duties.entry(duty.cluster).or_default();
         let stage = match (duty.mark(), &duty.outcome) {
             (Mark::Waiting, _) => return,
@@ -222,6 +228,7 @@ impl AlertEngine {
 
         let Some(validators) = tracker.unintended_misses(duty, stage) else { return };
         self.stages.entry(duty.cluster).or_default().add(stage);
+        tracker.note_lost_payload(duty);
         if self.excused.contains(&duty.cluster) {
             tracker.defer_miss(duty.due_ms, duty.kind, &validators);
         } else {
@@ -615,7 +622,10 @@ impl AlertEngine {
             cause,
             cluster: Some(cluster.id),
             verdict: tracker.verdict(MISSED_WINDOW_EPOCHS.saturating_mul(epoch_ms)),
-            kind: AlertKind::DutiesMissed { missed: tracker.missed() },
+            kind: AlertKind::DutiesMissed {
+                missed: tracker.missed(),
+                lost_payload: tracker.lost_payload(),
+            },
             severity: if critical { Severity::Critical } else { Severity::Warning },
             delays: AT_ONCE,
             explained,

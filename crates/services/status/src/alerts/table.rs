@@ -57,7 +57,18 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Misses,
             recall: Recall::Duties,
         },
-        AlertKind::DutiesMissed { missed } => Definition {
+        AlertKind::DutiesMissed { missed, lost_payload: Some(slot) } => Definition {
+            title: text!("alert.lostPayload.title"),
+            text: text!("alert.lostPayload.text", n = missed, slot),
+            action: Some(text!("alert.lostPayload.action")),
+            rule: Rule::when(text!("condition.lostPayload"))
+                .ends(End::Stated(text!("rule.endsAfterDutiesInARow")))
+                .critical(text!("rule.criticalAfterEpochs")),
+            steps: Steps::LostPayload,
+            waiting: CostOfWaiting::Fees,
+            recall: Recall::Duties,
+        },
+        AlertKind::DutiesMissed { missed, lost_payload: None } => Definition {
             title: text!("alert.dutiesMissed.title"),
             text: text!("alert.dutiesMissed.text", n = missed, cost = cost.sentence()),
             action: Some(text!("alert.dutiesMissed.action")),
@@ -556,6 +567,15 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             steps: Steps::Action,
             waiting: CostOfWaiting::Upgrade,
             recall: Recall::Duties,
+        },
+        AlertKind::LargeBlocksAtRisk { names } => Definition {
+            title: text!("alert.largeBlocks.title"),
+            text: text!("alert.largeBlocks.text", names = hearth_text::listed(names)),
+            action: Some(text!("alert.largeBlocks.action", names = hearth_text::listed(names))),
+            rule: Rule::when(text!("condition.largeBlocks")),
+            steps: Steps::Action,
+            waiting: CostOfWaiting::Fees,
+            recall: Recall::Settled,
         },
         AlertKind::NoBuilders { from_ms } => Definition {
             title: text!("alert.noBuilders.title"),

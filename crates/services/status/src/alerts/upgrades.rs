@@ -7,12 +7,15 @@ use hearth_api::view::{ClusterView, GloasView, NetworkView, OperatorStatus};
 use hearth_text::{listed, text};
 use hearth_types::operators_needed;
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Finding};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
 
 /// An alert becomes critical this many days before the upgrade.
 pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
 /// An update check that is older than this no longer shows whether a suitable release exists.
 const MAX_UPDATE_CHECK_AGE_MS: u64 = 2 * DAY;
+/// A peer counts as needing whole blocks until its peerinfo arrives, which is requested again every
+/// minute. It also stops counting while it restarts.
+const LARGE_BLOCK_DELAYS: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 2 * MINUTE };
 
 /// Finding for a network upgrade that this version does not support.
 pub(super) fn new_rules_finding(
@@ -57,11 +60,12 @@ pub(super) const fn urgency(now_ms: u64, from_ms: u64) -> Severity {
 }
 
 /// Checks what a cluster would lose at the Gloas fork: operators whose software is outdated, the
-/// ability to propose blocks, or its builders.
+/// ability to propose blocks or large blocks, or its builders.
 ///
 /// Source: obol-gloas.md 3.
-pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 2] {
-    let GloasView { from_ms, outdated, other_blocks, lacks_builders } = &cluster.gloas;
+pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 3] {
+    let GloasView { from_ms, outdated, other_blocks, lacks_builders, need_whole_blocks } =
+        &cluster.gloas;
     let names = |numbers: &[u8]| -> Vec<String> {
         cluster
             .seats
@@ -97,8 +101,19 @@ pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 2] {
     };
     let severity = if proposes { Severity::Warning } else { Severity::Critical };
     let is_mixed = !outdated.is_empty() || !other_blocks.is_empty();
+
+    // The alert above already names the operators whose clients have a bigger problem.
+    let mut must_update = need_whole_blocks.clone();
+    must_update.retain(|number| !outdated.contains(number) && !other_blocks.contains(number));
+    let large_blocks = finding(
+        Cause::LargeBlocksAtRisk(cluster.id),
+        AlertKind::LargeBlocksAtRisk { names: names(&must_update) },
+        Severity::Warning,
+        !must_update.is_empty(),
+    );
     [
         finding(Cause::OperatorsNotReady(cluster.id), not_ready, severity, is_mixed),
+        Finding { delays: LARGE_BLOCK_DELAYS, ..large_blocks },
         finding(
             Cause::NoBuilders(cluster.id),
             AlertKind::NoBuilders { from_ms },

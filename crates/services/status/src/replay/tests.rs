@@ -121,8 +121,13 @@ fn result_is_worded_for_every_case() {
 fn only_attestations_and_blocks_that_were_done_count() {
     let few: &[u8] = &[1, 2, 3];
     let both = vec![ValidatorIndex::new(7), ValidatorIndex::new(9)];
-    let half =
-        Some(OnChain { delays: vec![Some(1), None], best: Some(1), settled: true, network: None });
+    let half = Some(OnChain {
+        delays: vec![Some(1), None],
+        best: Some(1),
+        settled: true,
+        network: None,
+        payload: None,
+    });
     for (name, duty, lost, gwei) in [
         ("done", duty(1, few), 1, 15_839),
         ("missed", DutyRecord { outcome: missed("no_consensus"), ..duty(1, few) }, 0, 0),

@@ -107,7 +107,7 @@ fn steps_tick_themselves_as_far_as_the_node_sees_them() {
         ),
         (
             "misses",
-            &AlertKind::DutiesMissed { missed: 3 },
+            &AlertKind::DutiesMissed { missed: 3, lost_payload: None },
             view(ready, &fine(), &[]),
             vec![unseen, yes, yes, no],
         ),
@@ -212,7 +212,7 @@ fn missed_duties_have_the_steps_of_the_stage_at_which_they_stopped() {
     let view = view(BeaconState::Ready, &fine(), &[]);
     let says = |stopped_at| {
         let now = Situation { stopped_at, ..situation(&view) };
-        let steps = runbook(&AlertKind::DutiesMissed { missed: 3 }, &now);
+        let steps = runbook(&AlertKind::DutiesMissed { missed: 3, lost_payload: None }, &now);
         steps.into_iter().map(|step| step.say).collect::<Vec<_>>().join(" ")
     };
     for (stage, expected) in [
@@ -238,7 +238,7 @@ fn missed_duties_name_the_validator_clients_without_selection_proofs() {
             view.clusters[0].seats[*seat].lacks_selections = true;
         }
         let now = Situation { stopped_at: Some(DutyStage::Collect), ..situation(&view) };
-        let steps = runbook(&AlertKind::DutiesMissed { missed: 3 }, &now);
+        let steps = runbook(&AlertKind::DutiesMissed { missed: 3, lost_payload: None }, &now);
         let found = steps.iter().find(|step| step.say.contains("--distributed"));
         assert_eq!(found.is_some(), expected.is_some(), "{steps:#?}");
         assert!(

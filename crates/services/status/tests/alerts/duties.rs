@@ -82,6 +82,7 @@ fn one_lost_block_is_a_warning_unless_the_chain_has_it() {
             best: None,
             settled: true,
             network: None,
+            payload: None,
         };
         let block = record(1, vec![ValidatorIndex::new(0)], delay.is_some());
         owner.engine.record_duty(&DutyRecord {
@@ -96,6 +97,35 @@ fn one_lost_block_is_a_warning_unless_the_chain_has_it() {
             "{delay:?}"
         );
     }
+}
+
+#[test]
+fn alert_names_a_lost_payload_until_a_whole_block_is_lost() {
+    use hearth_api::duty::{OnChain, PayloadOnChain};
+
+    let missed = |kind, slot, payload| DutyRecord {
+        kind,
+        on_chain: Some(OnChain {
+            delays: vec![None],
+            settled: true,
+            payload,
+            ..OnChain::default()
+        }),
+        ..record(slot, vec![ValidatorIndex::new(0)], false)
+    };
+    let lost = PayloadOnChain { from_builder: false, included: Some(false), fee_recipient: None };
+    let mut owner = Owner::with_validators(SLOTS_PER_EPOCH);
+    owner.engine.record_duty(&missed(DutyKind::Proposer, 1, Some(lost)));
+    owner.engine.record_duty(&missed(DutyKind::Payload, 1, Some(lost)));
+    owner.pass_slot(2, false);
+    let alert = &owner.engine.current()[0];
+    assert_eq!(alert.kind, AlertKind::DutiesMissed { missed: 1, lost_payload: Some(1) });
+    assert!(alert.text.contains("slot 1 is on the chain, but its execution payload isn't"));
+
+    owner.engine.record_duty(&missed(DutyKind::Proposer, 3, None));
+    owner.pass_slot(4, false);
+    let alert = &owner.engine.current()[0];
+    assert_eq!(alert.kind, AlertKind::DutiesMissed { missed: 2, lost_payload: None });
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn owner_of_a_mixed_cluster_learns_what_gloas_will_cost() {
     ] {
         let mut owner = Owner::with_validators(1);
         owner.view.clusters[0].gloas =
-            GloasView { from_ms, outdated, other_blocks, lacks_builders: false };
+            GloasView { from_ms, outdated, other_blocks, ..GloasView::default() };
         let found = alert(owner, "operators_not_ready");
         assert_eq!(
             found.as_ref().map(|alert| alert.severity),
@@ -115,6 +115,31 @@ fn owner_of_a_mixed_cluster_learns_what_gloas_will_cost() {
             expected.is_none_or(|(_, words)| format!("{found:?}").contains(words)),
             "{found:?}"
         );
+    }
+}
+
+#[test]
+fn status_says_who_must_update_before_large_blocks_work() {
+    for (from_ms, outdated, after_ms, expected) in [
+        (Some(FORK_MS), vec![], 120_000, Some(vec![2, 3])),
+        (Some(FORK_MS), vec![2], 120_000, Some(vec![3])),
+        (Some(FORK_MS), vec![2, 3], 120_000, None),
+        (Some(FORK_MS), vec![], 60_000, None),
+        (None, vec![], 120_000, None),
+    ] {
+        let mut owner = Owner::with_validators(1);
+        let cluster = &mut owner.view.clusters[0];
+        cluster.gloas =
+            GloasView { from_ms, outdated, need_whole_blocks: vec![2, 3], ..GloasView::default() };
+        let name = |number: usize| cluster.seats[number - 1].called();
+        let expected = expected.map(|numbers| hearth_api::alerts::AlertKind::LargeBlocksAtRisk {
+            names: numbers.into_iter().map(name).collect(),
+        });
+
+        for earlier_ms in (NOW_MS - after_ms..NOW_MS).step_by(1_000) {
+            let _not_yet = owner.engine.update(earlier_ms, &owner.view);
+        }
+        assert_eq!(alert(owner, "large_blocks_at_risk").map(|alert| alert.kind), expected);
     }
 }
 

@@ -1,7 +1,10 @@
 //! Checks that a block pays the fee recipient that the validator's owner chose. A mismatch is only
 //! reported: the operator signs the agreed block anyway, because refusing would lose the block.
+//!
+//! From Gloas on, only the operator that built a payload sees whom it pays. The others find out
+//! from the chain search in `hearth-history`.
 
-use hearth_duties::{BeaconFailure, BeaconRequest, DutyEvent, visible_fee_recipient};
+use hearth_duties::{DutyEvent, visible_fee_recipient};
 use hearth_types::{Duty, DutyKind, ExecutionAddress, Proposal};
 
 use super::{Context, DutyRunner};
@@ -23,51 +26,9 @@ impl DutyRunner {
         }
     }
 
-    /// Checks the fee recipient of a block that a quorum has signed. If only the operator that
-    /// built the block has its payload, this schedules a lookup on the chain for the following
-    /// slot.
-    pub(super) fn check_signed_block(&mut self, block: &Proposal, context: &mut Context<'_>) {
-        if let Some(paid) = visible_fee_recipient(block) {
-            self.compare_recipient(paid, context);
-        } else if block.lacks_payload {
-            let next_slot = context.spec.slot_start(self.id.slot.next());
-            // We can only see the payload once it's on the chain. With 12-second slots, the first
-            // lookup is 7.5 seconds into the next slot.
-            self.payload_check_at = Some(next_slot.saturating_add(context.spec.slot_ms() * 5 / 8));
-        }
-    }
-
-    /// Asks the beacon nodes which address this slot's payload paid.
-    pub(super) fn fetch_payload_recipient(&self, context: &mut Context<'_>) {
-        let timeout_slots = 1;
-        self.request_from_beacon(
-            BeaconRequest::PayloadRecipient { slot: self.id.slot },
-            timeout_slots,
-            context,
-        );
-    }
-
-    /// Handles the response to [`Self::fetch_payload_recipient`].
-    pub(super) fn check_payload(
-        &mut self,
-        paid: Result<Option<ExecutionAddress>, BeaconFailure>,
-        context: &mut Context<'_>,
-    ) {
-        match paid {
-            Ok(Some(paid)) => return self.compare_recipient(paid, context),
-            Ok(None) => {}
-            Err(failure) => {
-                let about = "fee recipient of a block";
-                context.out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
-            }
-        }
-
-        // Our beacon node may be behind, so try again in a slot. The retries stop when this duty's
-        // runner is dropped, three slots after the block.
-        self.payload_check_at = Some(context.now.saturating_add(context.spec.slot_ms()));
-    }
-
-    fn compare_recipient(&self, paid: ExecutionAddress, context: &mut Context<'_>) {
+    /// Checks the fee recipient of a block that a quorum has signed, if this operator can see it.
+    pub(super) fn check_signed_block(&self, block: &Proposal, context: &mut Context<'_>) {
+        let Some(paid) = visible_fee_recipient(block) else { return };
         let Some(expected) = self.fee_recipient(context) else { return };
         if paid != expected {
             let duty = Duty { slot: self.id.slot, kind: DutyKind::Proposer };
@@ -77,7 +38,7 @@ impl DutyRunner {
 
     /// The fee recipient that the proposer's owner chose, if the validator is still in the
     /// committee.
-    fn fee_recipient(&self, context: &Context<'_>) -> Option<ExecutionAddress> {
+    pub(super) fn fee_recipient(&self, context: &Context<'_>) -> Option<ExecutionAddress> {
         let (validator, _) = self.task.validator()?;
         Some(context.committee.validators.get(&validator)?.fee_recipient)
     }

@@ -6,8 +6,12 @@
 
 use std::sync::Arc;
 
-use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, Stage};
-use hearth_types::{AggregateAndProof, ChainSpec, ContributionAndProof, PayloadStatus};
+use hearth_duties::{
+    BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, Stage,
+    visible_fee_recipient,
+};
+use hearth_qbft::Round;
+use hearth_types::{AggregateAndProof, ChainSpec, ContributionAndProof, PayloadStatus, Proposal};
 
 use super::{Context, DutyRunner, SlotResults};
 use crate::output::Output;
@@ -82,9 +86,10 @@ impl DutyRunner {
         // The first four responses give a value to propose. The others are handled on their own.
         let own = match response {
             BeaconResponse::AttestationData { data, .. } => data.map(ConsensusValue::BeaconVote),
-            BeaconResponse::Block { proposal, .. } => {
-                proposal.map(|proposal| ConsensusValue::Block(proposal, None))
-            }
+            BeaconResponse::Block { proposal, .. } => proposal.and_then(|block| {
+                self.check_own_block(&block, context)?;
+                Ok(ConsensusValue::Block(block, None))
+            }),
             BeaconResponse::Aggregates { aggregates, .. } => aggregates.and_then(|all| {
                 let (Some(aggregate), Some(proof)) =
                     (all.into_values().next(), self.pre_consensus_signatures.values().next())
@@ -122,13 +127,33 @@ impl DutyRunner {
             BeaconResponse::ProposalBasis { basis: Err(failure), .. } => {
                 return self.report_fetch_failure(failure, context);
             }
-            BeaconResponse::PayloadRecipient(paid) => return self.check_payload(paid, context),
             BeaconResponse::Submitted { duty, validators, outcome } => {
                 return self.on_submitted(duty, validators, outcome, context);
             }
             _ => return,
         };
         self.propose(own, context);
+    }
+
+    /// Refuses our beacon node's block if it pays the wrong address and we lead the first round,
+    /// because the next leader's block may pay the right one. That leader proposes whatever it has:
+    /// the second round is a block's last, and any block earns the consensus reward.
+    fn check_own_block(
+        &self,
+        block: &Proposal,
+        context: &Context<'_>,
+    ) -> Result<(), BeaconFailure> {
+        let first_leader = self.consensus.as_ref().map(|consensus| consensus.leader(Round::FIRST));
+        if first_leader != context.committee.seats.position(context.committee.me) {
+            return Ok(());
+        }
+
+        match (visible_fee_recipient(block), self.fee_recipient(context)) {
+            (Some(paid), Some(expected)) if paid != expected => {
+                Err(BeaconFailure::Unusable(format!("its block pays {paid} instead of {expected}")))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Offers the fetched value to the consensus, and starts it if necessary. If the fetch failed,

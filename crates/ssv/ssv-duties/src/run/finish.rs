@@ -13,7 +13,7 @@ use hearth_types::{
     is_sync_aggregator,
 };
 
-use super::{Context, DutyRunner, Publication};
+use super::{Context, DutyRunner};
 use crate::address::{BUILDER_REQUEST, POST_CONSENSUS};
 use crate::collection::{Combined, is_valid_partial};
 use crate::output::Output;
@@ -224,14 +224,9 @@ impl DutyRunner {
         );
     }
 
-    /// Submits a signed payload envelope, or holds it back until a beacon node has accepted its
-    /// block.
-    fn publish_payload(&mut self, payload: SignedDuty, context: &mut Context<'_>) {
-        if let Publication::BlockPending { payload: waiting } = &mut self.publication {
-            *waiting = Some(payload);
-            return;
-        }
-
+    /// Submits a signed payload envelope. This doesn't depend on our own submission of the block,
+    /// because the other operators publish it too. The beacon adapter waits for its import.
+    fn publish_payload(&self, payload: SignedDuty, context: &mut Context<'_>) {
         let duty = Duty { slot: self.id.slot, kind: DutyKind::Payload };
         let validators = self.task.validator().into_iter().map(|(_, index)| index).collect();
         let outcome = context.outcomes.track(context.spec, duty, validators);
@@ -277,11 +272,5 @@ impl DutyRunner {
             outcome.record_accepted(validators, after_ms);
         }
         context.out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
-
-        // If this was a block, its payload may have been waiting for it.
-        let previous = std::mem::replace(&mut self.publication, Publication::BlockAccepted);
-        if let Publication::BlockPending { payload: Some(payload) } = previous {
-            self.publish_payload(payload, context);
-        }
     }
 }

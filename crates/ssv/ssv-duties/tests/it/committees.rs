@@ -62,6 +62,12 @@ fn every_role_succeeds_under_every_leader_also_without_one_operator() {
     assert_all_done(&world, FIRST..FIRST + 8);
     assert_eq!(world.chain.paid_in(Slot::new(FIRST + 1)), Some(RECIPIENT));
     let decided = |report: &DutyEvent| match report {
+        // The first block has no preferences, so its first leader doesn't propose it.
+        DutyEvent::Decided { duty, .. }
+            if (duty.kind, duty.slot.get()) == (DutyKind::Proposer, FIRST) =>
+        {
+            None
+        }
         DutyEvent::Decided { duty, round, leader, .. } => Some((duty.kind, round.get(), *leader)),
         _ => None,
     };

@@ -12,6 +12,7 @@ mod keys;
 mod liar;
 mod operator;
 mod preferences;
+mod proposals;
 mod published;
 mod record;
 mod recorded;

@@ -6,13 +6,17 @@ use std::path::Path;
 use std::sync::Arc;
 
 use hearth_beacon::{BlockReadRequest, BlockReadResponse};
-use hearth_duties::{BeaconRequest, BeaconResponse, DutyEvent, ProposalTerms, Signable};
+use hearth_duties::{
+    BeaconRequest, BeaconResponse, DutyEvent, ProposalTerms, Signable, SignedDuty,
+};
 use hearth_home::Installation;
 use hearth_signer_process::{OpenHistory, Registrations, SignerHandle, SignerState};
 use hearth_slashing::RollbackMarker;
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_duties::wire::{Decode, PARTIALS, PartialSignatureMessages, SignedSsvMessage};
-use hearth_ssv_duties::{Committee, CommitteeId, Input, MessageValidator, OperatorConfig, Output};
+use hearth_ssv_duties::{
+    Committee, CommitteeId, Input, MessageValidator, OperatorConfig, Output, RunId,
+};
 use hearth_ssv_node::operator::{self, Environment, RegistryStatus, Roster};
 use hearth_types::{
     ChainSpec, Epoch, Gwei, OperatorIndex, SignatureBytes, SigningRoot, Slot, UnixMillis,
@@ -64,6 +68,14 @@ pub(crate) struct Effects {
     pub(crate) wanted_blocks: Option<BlockReadRequest>,
     /// Answers of the beacon node, each with its delay in milliseconds.
     pub(crate) late_answers: Vec<(u64, Input)>,
+    pub(crate) payloads: Vec<PayloadSubmission>,
+}
+
+/// A request to publish a payload, which has to wait for its block's import.
+pub(crate) struct PayloadSubmission {
+    pub(crate) committee: CommitteeId,
+    pub(crate) run: Option<RunId>,
+    pub(crate) query: BeaconRequest,
 }
 
 /// Copy of a key, as its file gives one.
@@ -201,7 +213,13 @@ impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvir
     fn perform(&mut self, committee: CommitteeId, output: &Output) -> Option<Input> {
         match output {
             Output::BeaconRequest(run, request) => {
-                let (response, delay_ms) = (self.beacon)(request.query.clone());
+                let query = request.query.clone();
+                if let BeaconRequest::Submit { finished: SignedDuty::Payload(..), .. } = query {
+                    self.effects.payloads.push(PayloadSubmission { committee, run: *run, query });
+                    return None;
+                }
+
+                let (response, delay_ms) = (self.beacon)(query);
                 let answer = Input::BeaconResponse(committee, *run, response);
                 if delay_ms == 0 {
                     return Some(answer);

@@ -100,14 +100,19 @@ fn conflicting_settings_alarm_every_operator_before_and_after_the_block() {
     world.run_to(BLOCK);
     assert_eq!(alarms(&world.reports), ["conflict", "missing"]);
 
-    // Two beacon nodes receive the payload only after the first request for it.
-    world.programs[..2].iter_mut().for_each(|program| program.lacks_payloads = true);
     world.run_to(BLOCK + 2);
-    world.programs[..2].iter_mut().for_each(|program| program.lacks_payloads = false);
-    world.run_to(BLOCK + 3);
     for program in &world.programs {
-        assert_eq!(alarms(&program.reports), ["conflict", "missing", "wrong recipient"]);
+        assert!(alarms(&program.reports).starts_with(&["conflict", "missing"]));
     }
+    assert_wrong_recipient_is_reported(&world, BLOCK);
+}
+
+/// Checks that the block in `slot` paid the wrong address, and that the one operator that has its
+/// payload reports that. The others learn of it from the chain search, which doesn't run here.
+fn assert_wrong_recipient_is_reported(world: &World, slot: u64) {
+    assert!(world.chain.paid_in(Slot::new(slot)).is_some_and(|paid| paid != RECIPIENT));
+    let is_about_it = |report: &&DutyEvent| matches!(report, DutyEvent::WrongFeeRecipient { .. });
+    assert_eq!(world.reports.iter().filter(is_about_it).count(), 1);
 }
 
 #[test]
@@ -120,17 +125,16 @@ fn operator_that_missed_the_signatures_during_a_restart_raises_no_alarm() {
 }
 
 #[test]
-fn block_in_the_first_slot_after_the_wait_alarms_every_operator() {
+fn block_in_the_first_slot_after_the_wait_raises_an_alarm() {
     let mut world =
         World::new(1, chain_spec(ForkName::Gloas, 4), 4, 1, |chain| chain.with_blocks_every(FIRST));
     world.run_to(FIRST + 2);
-    for program in &world.programs {
-        assert_eq!(alarms(&program.reports), ["wrong recipient"]);
-    }
+    assert_eq!(alarms(&world.reports), ["wrong recipient"]);
+    assert_wrong_recipient_is_reported(&world, FIRST);
 }
 
 #[test]
-fn leader_that_restarts_together_with_its_beacon_node_alarms_every_operator() {
+fn leader_that_restarts_together_with_its_beacon_node_leaves_the_block_to_the_next() {
     const LEADER: u16 = (BLOCK % 4) as u16;
     let mut world = committee(1, &[None; 4]);
     world.run_to(KNOWN + 1);
@@ -138,9 +142,8 @@ fn leader_that_restarts_together_with_its_beacon_node_alarms_every_operator() {
     world.chain.restart_beacon_node(BeaconNodeId(LEADER));
 
     world.run_to(BLOCK + 2);
-    for program in &world.programs {
-        assert_eq!(alarms(&program.reports), ["wrong recipient"]);
-    }
+    assert_eq!(world.chain.paid_in(Slot::new(BLOCK)), Some(RECIPIENT));
+    assert_eq!(alarms(&world.reports), [""; 0]);
 }
 
 /// Two honest operators share a limit, and the third has any default. The dishonest one sends any

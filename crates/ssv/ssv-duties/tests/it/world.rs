@@ -15,6 +15,7 @@ use hearth_ssv_duties::{
 };
 use hearth_ssv_node::operator::RegistryStatus;
 use hearth_ssv_node::select_roster;
+use hearth_testkit::Uplink;
 use hearth_types::{
     BuilderPreferences, ChainSpec, Epoch, OperatorIndex, SignatureBytes, Slot, UnixMillis,
     ValidatorIndex, ValidatorPubkey,
@@ -30,7 +31,7 @@ use crate::colluder::Colluder;
 use crate::contract::{Contract, Split};
 use crate::keys::{RECIPIENT, id, key, operator_set};
 use crate::liar::spoil_partials;
-use crate::operator::{CONFIG, Effects, News, Operator};
+use crate::operator::{CONFIG, Effects, News, Operator, PayloadSubmission};
 
 /// Longest way of a message in a good network.
 pub(crate) const GOOD_NETWORK_MS: u64 = 100;
@@ -62,10 +63,12 @@ pub(crate) struct Program {
     shares: BTreeMap<ValidatorPubkey, ValidatorPubkey>,
     /// Answer of its execution client in each slot. `None`: it is silent.
     pub(crate) reading: Option<RegistryStatus>,
+    /// Whether its beacon node fails when it's sent a signed block.
+    pub(crate) refuses_blocks: bool,
+    /// Its upload, if that's limited. Each of its messages then travels for [`World::delay_ms`].
+    pub(crate) uplink: Option<Uplink>,
     /// Whether its beacon node fails each request for a block.
     pub(crate) lacks_blocks: bool,
-    /// Whether its beacon node finds no payload envelopes.
-    pub(crate) lacks_payloads: bool,
     /// Chain whose blocks it reads, in place of those of the world.
     pub(crate) other_blocks: Option<Chain>,
     /// Whether its computer sleeps.
@@ -128,6 +131,8 @@ enum Arrival {
     },
     /// Answer of a slow beacon node.
     Answer(Box<News>),
+    /// The next attempt to publish a payload.
+    Payload(Box<PayloadSubmission>),
 }
 
 impl World {
@@ -234,8 +239,9 @@ impl World {
             shares: BTreeMap::new(),
             reading: Some(IN_SYNC),
             is_asleep: false,
+            refuses_blocks: false,
+            uplink: None,
             lacks_blocks: false,
-            lacks_payloads: false,
             other_blocks: None,
             is_honest: true,
             forges: false,
@@ -413,6 +419,7 @@ impl World {
         match self.travelling.pop_first().unwrap().1 {
             (to, Arrival::Gossip { from, subnet, bytes }) => self.receive(from, to, subnet, &bytes),
             (to, Arrival::Answer(news)) => self.tell(to, *news),
+            (to, Arrival::Payload(submission)) => self.submit_payload(to, *submission),
         }
     }
 
@@ -430,6 +437,14 @@ impl World {
             self.slot(),
             self.seed
         );
+        if verdict == ValidationResult::Accept {
+            // Gossip forwards it to the other peers. That only costs upload here, because the
+            // author sends them a copy too.
+            for peer in (0..self.programs.len()).filter(|peer| ![from, to].contains(peer)) {
+                self.upload(to, peer, bytes.len());
+            }
+        }
+
         let Some(message) = message else { return };
         if self.relays_decisions && !is_honest && message.envelope().signers.len() > 1 {
             self.publish(to, subnet, message.envelope().clone());
@@ -466,8 +481,12 @@ impl World {
             if self.programs[from].is_honest
                 || (self.programs[to].is_honest && self.rng.random_bool(0.7))
             {
-                let at = self.now.saturating_add(self.rng.random_range(1..=self.delay_ms));
-                let gossip = Arrival::Gossip { from, subnet, bytes: message.as_ssz_bytes() };
+                let bytes = message.as_ssz_bytes();
+                let at = match self.upload(from, to, bytes.len()) {
+                    Some(sent) => sent.saturating_add(self.delay_ms),
+                    None => self.now.saturating_add(self.rng.random_range(1..=self.delay_ms)),
+                };
+                let gossip = Arrival::Gossip { from, subnet, bytes };
                 self.travelling.insert((at, self.rng.random()), (to, gossip));
             }
         }
@@ -478,6 +497,14 @@ impl World {
             self.publish(from, subnet, copy);
         }
         self.log.push(message);
+    }
+
+    /// Queues a message on the sender's connection, and returns when it has left. Returns `None` if
+    /// the upload isn't limited, or if the receiver is offline.
+    fn upload(&mut self, from: usize, to: usize, bytes: usize) -> Option<UnixMillis> {
+        self.programs[to].operator.as_ref()?;
+        let uplink = self.programs[from].uplink.as_mut()?;
+        Some(UnixMillis::new(uplink.send(self.now.get(), bytes)))
     }
 
     fn step(&mut self, number: usize, input: Input) {
@@ -491,7 +518,7 @@ impl World {
             clients,
             scheduled_gas_limit,
             dependent_root,
-            lacks_payloads,
+            refuses_blocks,
             is_asleep: false,
             ..
         } = &mut self.programs[number]
@@ -499,25 +526,35 @@ impl World {
             return;
         };
         let view = ChainView { branch: clients.beacon_branch, ..*view };
-        let Effects { sent, signed, reports, absent, has_seen_copy, wanted_blocks, late_answers } =
-            operator.step(self.now, news, |query| {
-                let Some(delay_ms) = clients.delay_ms(Route::for_request(&query)) else {
-                    return (syncing_response(query), 0);
-                };
-                if let BeaconRequest::Block { slot, builders, .. } = &query {
-                    self.asked_builders.push((*slot, builders.clone()));
-                }
-                let mut response = answer(&mut self.chain, view, query, &mut self.of_gloas);
-                if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
-                    basis.scheduled_gas_limit = scheduled_gas_limit.or(basis.scheduled_gas_limit);
-                    basis.dependent_root = dependent_root.unwrap_or(basis.dependent_root);
-                }
-                if *lacks_payloads && let BeaconResponse::PayloadRecipient(paid) = &mut response {
-                    *paid = Ok(None);
-                }
-                self.judge.see_response(number, &response);
-                (response, delay_ms)
-            });
+        let Effects {
+            sent,
+            signed,
+            reports,
+            absent,
+            has_seen_copy,
+            wanted_blocks,
+            late_answers,
+            payloads,
+        } = operator.step(self.now, news, |query| {
+            let Some(delay_ms) = clients.delay_ms(Route::for_request(&query)) else {
+                return (syncing_response(query), 0);
+            };
+            if let BeaconRequest::Submit { finished: SignedDuty::Block(..), .. } = query
+                && *refuses_blocks
+            {
+                return (syncing_response(query), 0);
+            }
+            if let BeaconRequest::Block { slot, builders, .. } = &query {
+                self.asked_builders.push((*slot, builders.clone()));
+            }
+            let mut response = answer(&mut self.chain, view, self.now, query, &mut self.of_gloas);
+            if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
+                basis.scheduled_gas_limit = scheduled_gas_limit.or(basis.scheduled_gas_limit);
+                basis.dependent_root = dependent_root.unwrap_or(basis.dependent_root);
+            }
+            self.judge.see_response(number, &response);
+            (response, delay_ms)
+        });
         self.copies.extend(has_seen_copy.then_some(number));
         let program = &mut self.programs[number];
         program.reports.extend(reports.iter().cloned());
@@ -533,6 +570,7 @@ impl World {
         late_answers
             .into_iter()
             .for_each(|(delay_ms, input)| self.respond(number, delay_ms, News::Input(input)));
+        payloads.into_iter().for_each(|submission| self.submit_payload(number, submission));
         if let Some(request) = wanted_blocks {
             let slot = self.slot();
             let Program { clients, lacks_blocks, other_blocks, .. } = &mut self.programs[number];
@@ -544,6 +582,27 @@ impl World {
                 chain.on(view.branch, |chain| read_votes(request, chain, Some(&clients)));
             self.respond(number, delay_ms, News::Blocks(response));
         }
+    }
+
+    /// Sends a payload to a program's beacon node once that has imported its block.
+    fn submit_payload(&mut self, number: usize, submission: PayloadSubmission) {
+        let Program { view, clients, .. } = &self.programs[number];
+        let view = ChainView { branch: clients.beacon_branch, ..*view };
+        if let Some(at) = self.chain.held_until(&submission.query, view, self.now) {
+            let retry = Arrival::Payload(Box::new(submission));
+            self.travelling.insert((at, self.rng.random()), (number, retry));
+            return;
+        }
+
+        let PayloadSubmission { committee, run, query } = submission;
+        let (response, delay_ms) = match clients.delay_ms(Route::Submit) {
+            Some(delay_ms) => {
+                (answer(&mut self.chain, view, self.now, query, &mut self.of_gloas), delay_ms)
+            }
+            None => (syncing_response(query), 0),
+        };
+        let input = Input::BeaconResponse(committee, run, response);
+        self.respond(number, delay_ms, News::Input(input));
     }
 
     /// Gives a program an answer of its beacon node.
@@ -593,6 +652,7 @@ impl World {
 fn answer(
     chain: &mut Chain,
     view: ChainView,
+    now: UnixMillis,
     query: BeaconRequest,
     of_gloas: &mut Vec<SignedDuty>,
 ) -> BeaconResponse {
@@ -605,12 +665,12 @@ fn answer(
                 | SignedDuty::Preferences(_)),
         } => {
             of_gloas.push(finished.clone());
-            chain.answer(BeaconRequest::Submit { duty, finished }, view)
+            chain.answer(BeaconRequest::Submit { duty, finished }, view, now)
         }
         BeaconRequest::Announce(Announcement::Registrations(all)) => {
             all.iter().for_each(|one| chain.register(one).unwrap());
             BeaconResponse::Announced(Ok(()))
         }
-        other => chain.answer(other, view),
+        other => chain.answer(other, view, now),
     }
 }

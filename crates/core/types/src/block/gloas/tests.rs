@@ -7,12 +7,13 @@ use ssz::{Decode, Encode};
 
 use super::*;
 use crate::block::join;
+use crate::testing::{gloas_vector, spec};
 use crate::{
-    AggregateAndProof, AttestationData, BuilderPreferences, BuilderRequestAuth, ChainSpec, Epoch,
-    ForkName, ForkSchedule, NonSlashableMessage, PayloadAttestationMessage, PayloadStatus,
-    Proposal, ProposerPreferences, Root, ScheduledFork, SignatureBytes, SignedBuilderRequestAuth,
-    SignedExecutionPayloadEnvelope, SignedProposerPreferences, SigningRoot, UnixMillis,
-    unsigned_attestation,
+    AggregateAndProof, AttestationData, BlockForm, BlockSizes, BuilderPreferences,
+    BuilderRequestAuth, ChainSpec, Epoch, ForkName, ForkSchedule, NonSlashableMessage,
+    PayloadAttestationMessage, PayloadStatus, Proposal, ProposerPreferences, Root, ScheduledFork,
+    SignatureBytes, SignedBuilderRequestAuth, SignedExecutionPayloadEnvelope,
+    SignedProposerPreferences, SigningRoot, UnixMillis, unsigned_attestation,
 };
 
 fn read<T: DeserializeOwned>(value: &Value) -> T {
@@ -144,6 +145,80 @@ fn own_blocks_and_their_signed_envelopes_have_the_expected_bytes() {
             SignedExecutionPayloadEnvelope::read(&spec.preset, &signed.bytes, signed.with_blobs);
         assert_eq!(again, Ok((read(&all["slot"]), read(&envelope["root"]), signature)));
     }
+}
+
+/// A block whose envelope has transactions, withdrawals and requests, with Lodestar's roots.
+fn recorded_block() -> (ChainSpec, Proposal) {
+    let spec = spec(ForkName::Gloas, Preset::MINIMAL);
+    let block = Proposal::read(&spec, ForkName::Gloas, false, gloas_vector("contents").into());
+    (spec, block.unwrap())
+}
+
+#[test]
+fn short_form_has_the_same_roots_and_fee_recipient_but_cannot_be_published() {
+    let (spec, whole) = recorded_block();
+    let short = whole.shortened(&spec.preset).unwrap();
+    let signature = SignatureBytes::new([7; 96]);
+
+    let received =
+        Proposal::read_signed_form(&spec, whole.fork, BlockForm::Short, &short.signed(&signature));
+    assert_eq!(received, Ok((short.clone(), signature)));
+    assert_eq!(short.payload.unwrap().root.as_bytes()[..], gloas_vector("envelope_root"));
+    assert_eq!((short.header, short.fee_recipient), (whole.header, whole.fee_recipient));
+    assert_eq!(short.published(&signature), whole.published(&signature));
+    assert_eq!(short.signed_payload(&signature), None);
+}
+
+#[test]
+fn short_envelope_gets_every_comparison_of_the_whole_one() {
+    let (spec, whole) = recorded_block();
+    let short = whole.shortened(&spec.preset).unwrap();
+    let changed = |path: &[&'static str]| {
+        let path = [&["execution_payload_envelope"], path].concat();
+        let mut field = SHORT_CONTENTS.part(&spec.preset, &short.bytes, path[0]).unwrap();
+        for name in &path[1..] {
+            field = field.part(&spec.preset, name).unwrap();
+        }
+        let value = Vec::from_iter(field.bytes().iter().map(|byte| byte ^ 1));
+        let bytes = SHORT_CONTENTS.with_field(&spec.preset, &short.bytes, &path, &value).unwrap();
+        Proposal::read_form(&spec, ForkName::Gloas, BlockForm::Short, bytes.into())
+    };
+
+    for path in [
+        &["beacon_block_root"][..],
+        &["parent_beacon_block_root"],
+        &["builder_index"],
+        &["execution_requests"],
+        &["payload", "block_hash"],
+        &["payload", "gas_limit"],
+        &["payload", "prev_randao"],
+        &["payload", "slot_number"],
+    ] {
+        assert_eq!(changed(path), Err(ShapeError { what: "payload" }), "{path:?}");
+    }
+
+    // Another recipient is visible, and needs another signature.
+    let redirected = changed(&["payload", "fee_recipient"]).unwrap();
+    assert_ne!(redirected.fee_recipient, short.fee_recipient);
+    assert_ne!(redirected.payload, short.payload);
+
+    let with_blob = [&short.bytes[..], &[0; 131_072]].concat();
+    assert!(Proposal::read_form(&spec, whole.fork, BlockForm::Short, with_blob.into()).is_err());
+    assert!(Proposal::read_form(&spec, ForkName::Fulu, BlockForm::Short, short.bytes).is_err());
+}
+
+#[test]
+fn short_form_of_a_full_block_is_as_large_as_the_block_alone() {
+    let (_, Proposal { header, fee_recipient, .. }) = recorded_block();
+    let spec = spec(ForkName::Gloas, Preset::MAINNET);
+    let gloas = Proposal::minimal_gloas(&spec, &header, fee_recipient).unwrap();
+    let fulu = Proposal::minimal_bytes(&spec, &header, fee_recipient, false);
+    let fulu = Proposal::read(&spec, ForkName::Fulu, false, fulu).unwrap();
+
+    let [gloas, fulu] = [gloas, fulu].map(|it| it.padded(&spec, BlockSizes::FULL).unwrap());
+    assert_eq!([gloas.bytes.len() / 100_000, fulu.bytes.len() / 100_000], [49, 49]);
+    assert!(gloas.payload.unwrap().has_blobs());
+    assert_eq!(gloas.shortened(&spec.preset).unwrap().bytes.len() / 1_000, 39);
 }
 
 #[test]

@@ -45,6 +45,7 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
         );
         assert_eq!(api.signed(), [DutyKind::Randao]);
     }
+    api.handle.expect_envelope(&proposal);
     let served = |root| envelope(api.state(), Path((SLOT, root)), HeaderMap::new());
     assert!(body(served(proposal.header.root()).await).await.1 == of_envelope.unwrap());
     assert_eq!(body(served(Root::new([1; 32])).await).await.0, 404);

@@ -244,6 +244,7 @@ fn info() -> PeerInfo {
         chain: None,
         peer_addresses: BTreeMap::new(),
         latest_fork: 0,
+        reads_short_blocks: false,
         idle: None,
     }
 }

@@ -214,14 +214,7 @@ impl Withdrawals {
     }
 }
 
-/// Whether the `next` block's bid builds on the payload of `bid`. If that payload was skipped, both
-/// bids have the same parent. Anything else means that the blocks don't form a chain.
+/// Whether the `next` block's bid builds on the payload of `bid`.
 fn is_accepted(bid: PayloadBid, next: PayloadBid) -> Result<bool, Gap> {
-    if next.parent_block_hash == bid.block_hash {
-        Ok(true)
-    } else if next.parent_block_hash == bid.parent_block_hash {
-        Ok(false)
-    } else {
-        Err(Gap::Unavailable)
-    }
+    bid.is_built_on_by(&next).ok_or(Gap::Unavailable)
 }

@@ -463,7 +463,12 @@ impl Model {
 
             latest_bid = Root::new([u8::try_from(slot).unwrap(); 32]);
             if slot >= fork {
-                let bid = PayloadBid { parent_block_hash: latest_hash, block_hash: latest_bid };
+                let bid = PayloadBid {
+                    parent_block_hash: latest_hash,
+                    block_hash: latest_bid,
+                    builder_index: PayloadBid::SELF_BUILT,
+                    fee_recipient: hearth_types::ExecutionAddress::new([0; 20]),
+                };
                 block.payload = Some(BlockPayload::Bid(bid));
             }
             if slot < fork || kind_of(slot) == FULL {

@@ -44,7 +44,8 @@ fn duty(slot: u64, due_ms: u64, validators: &[u64], missed: bool) -> DutyRecord 
 }
 
 fn found(record: DutyRecord, delays: &[Option<u8>], settled: bool) -> DutyRecord {
-    let on_chain = OnChain { delays: delays.to_vec(), best: Some(1), settled, network: None };
+    let on_chain =
+        OnChain { delays: delays.to_vec(), best: Some(1), settled, network: None, payload: None };
     DutyRecord { on_chain: Some(on_chain), ..record }
 }
 

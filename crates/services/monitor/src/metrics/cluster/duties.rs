@@ -35,10 +35,11 @@ impl Metrics {
                 }
                 self.expected.get_or_create(&DutyLabel { duty: duty.kind.name() }).inc();
 
-                // Some results have to wait for the chain. A block that was accepted can still be
-                // lost, and the other operators may have completed a duty that failed here.
+                // Some results have to wait for the chain. A block or payload that was accepted can
+                // still be lost, and the other operators may have completed a duty that failed
+                // here.
                 let code = failure.as_ref().map(|failure| failure.code.name());
-                let awaits_chain = duty.kind == DutyKind::Proposer
+                let awaits_chain = matches!(duty.kind, DutyKind::Proposer | DutyKind::Payload)
                     || (code.is_some() && is_judged_by_chain(duty.kind));
                 let failed_to_submit =
                     failure.as_ref().is_some_and(|failure| failure.stage == Stage::Submit);
@@ -48,7 +49,7 @@ impl Metrics {
                     if awaited.len() > MAX_AWAITED {
                         awaited.pop_first();
                     }
-                } else if duty.kind == DutyKind::Payload || !failed_to_submit {
+                } else if !failed_to_submit {
                     self.count_duty_result(duty.kind, code);
                 }
             }

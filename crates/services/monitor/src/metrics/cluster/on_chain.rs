@@ -4,7 +4,7 @@ use std::sync::PoisonError;
 
 use hearth_api::duty::OnChain;
 use hearth_api::performance::VoteSums;
-use hearth_types::Duty;
+use hearth_types::{Duty, DutyKind};
 
 use super::{AmountLabel, ChainLabel, Metrics, WhoseLabel};
 
@@ -17,23 +17,27 @@ impl Metrics {
         found: &OnChain,
         replaced: Option<&OnChain>,
     ) {
-        const NOT_INCLUDED: &str = "not_included_onchain";
+        let reason =
+            if found.has_lost_payload() { "payload_not_included" } else { "not_included_onchain" };
         let is_included = |found: &OnChain| found.delays.iter().all(Option::is_some);
 
         // The earlier result has been counted, and counters can't go down. So the only correction
         // is to add a failure if the reorg lost the duty.
         if let Some(replaced) = replaced {
             if is_included(replaced) && !is_included(found) {
-                self.count_duty_result(duty.kind, Some(NOT_INCLUDED));
+                self.count_duty_result(duty.kind, Some(reason));
             }
             return;
         }
 
         let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
         if found.settled {
-            if let Some(code) = awaited.remove(&duty) {
-                let failure =
-                    if is_included(found) { None } else { Some(code.unwrap_or(NOT_INCLUDED)) };
+            // A payload shares the result of its proposal.
+            let payload = (duty.kind == DutyKind::Proposer)
+                .then_some(Duty { kind: DutyKind::Payload, ..duty });
+            for duty in std::iter::once(duty).chain(payload) {
+                let Some(code) = awaited.remove(&duty) else { continue };
+                let failure = if is_included(found) { None } else { Some(code.unwrap_or(reason)) };
                 self.count_duty_result(duty.kind, failure);
             }
             for delay in &found.delays {
@@ -78,9 +82,9 @@ impl Metrics {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::duty::NetworkVotes;
+    use hearth_api::duty::{NetworkVotes, PayloadOnChain};
     use hearth_duties::{DutyEvent, Failure, Stage};
-    use hearth_types::{DutyKind, Slot};
+    use hearth_types::Slot;
     use prometheus_client::registry::Registry;
 
     use super::super::{DutyLabel, FailureLabel};
@@ -96,6 +100,7 @@ mod tests {
             best: Some(1),
             settled,
             network,
+            payload: None,
         };
         let duty = Duty::attester(Slot::new(5));
         metrics.count_on_chain_result(duty, &found(&[Some(1), None], false), None);
@@ -121,9 +126,53 @@ mod tests {
     }
 
     #[test]
+    fn lost_payload_fails_its_proposal_with_a_reason_of_its_own() {
+        for (included, delay, successes, failures) in [(true, Some(0), 1, 0), (false, None, 0, 1)] {
+            let metrics = Metrics::register(&mut Registry::default());
+            let duties = [DutyKind::Proposer, DutyKind::Payload]
+                .map(|kind| Duty { slot: Slot::new(5), kind });
+            for duty in duties {
+                metrics.record_duty_event(&DutyEvent::Finished {
+                    duty,
+                    validators: Vec::new(),
+                    failure: None,
+                    signers: Vec::new(),
+                    unheard: Vec::new(),
+                    fetched_ms: None,
+                    after_ms: None,
+                    other_chain: false,
+                });
+            }
+            let payload = PayloadOnChain {
+                from_builder: false,
+                included: Some(included),
+                fee_recipient: None,
+            };
+            let found = OnChain {
+                delays: vec![delay],
+                settled: true,
+                payload: Some(payload),
+                ..OnChain::default()
+            };
+            metrics.count_on_chain_result(duties[0], &found, None);
+
+            for duty in duties.map(|duty| duty.kind.name()) {
+                let failure = FailureLabel { duty, reason: "payload_not_included" };
+                assert_eq!(metrics.success.get_or_create(&DutyLabel { duty }).get(), successes);
+                assert_eq!(metrics.failed.get_or_create(&failure).get(), failures);
+            }
+        }
+    }
+
+    #[test]
     fn proposal_succeeds_once_its_block_is_on_the_chain() {
-        let included =
-            |settled, delay| OnChain { delays: vec![delay], best: Some(0), settled, network: None };
+        let included = |settled, delay| OnChain {
+            delays: vec![delay],
+            best: Some(0),
+            settled,
+            network: None,
+            payload: None,
+        };
         let refused = Failure {
             stage: Stage::Submit,
             code: hearth_duties::FailureCode::BroadcastBnError,

@@ -63,7 +63,8 @@ impl Node {
     /// The chain shows the result of a vote in which this node took no part.
     fn find_vote(&mut self, slot: u64, is_included: bool) {
         let delays = vec![is_included.then_some(1)];
-        let on_chain = OnChain { delays, best: Some(1), settled: true, network: None };
+        let on_chain =
+            OnChain { delays, best: Some(1), settled: true, network: None, payload: None };
         let found = Finding::Unseen(
             Duty::attester(Slot::new(slot)),
             vec![ValidatorIndex::new(7)],
@@ -389,8 +390,13 @@ fn validator_misses_no_duty_before_its_first_epoch_with_another_program_or_after
         (START + 8, &[1, 3]),
         (11 * SLOTS, &[1, 2, 3]),
     ] {
-        let on_chain =
-            OnChain { delays: vec![None; all.len()], best: Some(1), settled: true, network: None };
+        let on_chain = OnChain {
+            delays: vec![None; all.len()],
+            best: Some(1),
+            settled: true,
+            network: None,
+            payload: None,
+        };
         let found = Finding::Unseen(Duty::sync_message(Slot::new(slot)), all.to_vec(), on_chain);
         node.state.apply_finding(&mut node.view, found, Some(&spec()));
         let record = node.state.duty_log().newest_first().next().unwrap();

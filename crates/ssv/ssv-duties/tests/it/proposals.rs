@@ -1,0 +1,94 @@
+//! Gloas blocks and their payloads on the way to the chain. The operator at position
+//! `slot % operators` leads the first round.
+
+use hearth_duties::DutyEvent;
+use hearth_sim::chain::{BeaconNodeId, Chain};
+use hearth_testkit::{Uplink, chain_spec, seeds};
+use hearth_types::{BlockSizes, Duty, DutyKind, ExecutionAddress, ForkName, Slot};
+
+use crate::keys::RECIPIENT;
+use crate::world::{FIRST, World};
+
+/// The first proposal whose preferences can be signed in time.
+const BLOCK: u64 = FIRST + 1;
+const LEADER: usize = (BLOCK % 4) as usize;
+
+fn committee(seed: u64, duties: fn(Chain) -> Chain) -> World {
+    World::new(seed, chain_spec(ForkName::Gloas, 4), 4, 1, duties)
+}
+
+fn decided_round(world: &World, slot: u64) -> Option<u64> {
+    let block = Duty { slot: Slot::new(slot), kind: DutyKind::Proposer };
+    world.reports.iter().find_map(|report| match report {
+        DutyEvent::Decided { duty, round, .. } if *duty == block => Some(round.get()),
+        _ => None,
+    })
+}
+
+#[test]
+fn seeded_full_blocks_are_on_time_with_an_upload_of_5_mbit() {
+    for seed in seeds(1) {
+        let mut world = committee(seed, |chain| {
+            chain.with_blocks_every(BLOCK).with_block_sizes(BlockSizes::FULL)
+        });
+        world.delay_ms = 25;
+
+        // The operator that goes offline would lead the second block, but not the third.
+        for (slot, round) in [(BLOCK, 1), (2 * BLOCK, 2), (3 * BLOCK, 1)] {
+            world.run_to(slot);
+            if slot == 2 * BLOCK {
+                world.stop(2);
+            }
+            for program in &mut world.programs {
+                program.uplink = Some(Uplink::new(5_000_000));
+            }
+            world.run_to(slot + 1);
+
+            let uplinks = world.programs.iter().flat_map(|program| &program.uplink);
+            let sent = Vec::from_iter(uplinks.map(Uplink::sent_bytes));
+            let context = format!("seed {seed}, slot {slot}, bytes sent {sent:?}");
+            assert_eq!(decided_round(&world, slot), Some(round), "{context}");
+            let slot = Slot::new(slot);
+            let imported = world.chain.import(slot).unwrap().ends;
+            assert!(imported < world.spec.attestation_due(slot), "{context}");
+            assert_eq!(world.chain.paid_in(slot), Some(RECIPIENT), "{context}");
+
+            // In SSV's format, every decision repeats the block, and gossip forwards each of them.
+            let most = *sent.iter().max().unwrap();
+            assert!((BlockSizes::FULL.block_bytes as u64..=1_000_000).contains(&most), "{context}");
+        }
+    }
+}
+
+// Shows: payload-after-import
+#[test]
+fn payload_follows_the_block_of_another_operator_if_the_leader_cannot_submit_its_own() {
+    let mut world = committee(1, |chain| chain.with_blocks_every(BLOCK));
+    world.programs[LEADER].refuses_blocks = true;
+    world.chain.queue_early_envelopes(world.programs[LEADER].view.node());
+
+    world.run_to(BLOCK + 1);
+    assert_eq!(decided_round(&world, BLOCK), Some(1));
+    assert_eq!(world.chain.paid_in(Slot::new(BLOCK)), Some(RECIPIENT));
+}
+
+#[test]
+fn block_that_pays_the_wrong_address_is_only_proposed_in_the_second_round() {
+    let nobody = ExecutionAddress::new([0; 20]);
+    for (restarted, round, paid) in [
+        (&[LEADER][..], 2, RECIPIENT),
+        (&[LEADER + 1], 1, RECIPIENT),
+        (&[LEADER, LEADER + 1], 2, nobody),
+    ] {
+        let mut world = committee(1, |chain| chain.with_blocks_every(BLOCK));
+        world.run_to(BLOCK);
+        // These beacon nodes lose the preferences at the last moment.
+        for program in restarted {
+            world.chain.restart_beacon_node(BeaconNodeId(*program as u16));
+        }
+
+        world.run_to(BLOCK + 1);
+        assert_eq!(decided_round(&world, BLOCK), Some(round), "{restarted:?}");
+        assert_eq!(world.chain.paid_in(Slot::new(BLOCK)), Some(paid), "{restarted:?}");
+    }
+}
