@@ -221,17 +221,44 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         "line_ups": line_ups,
         "chart": chart,
     });
-    let mut test = realchain::external_tests("test");
-    test.args(["--quiet", "--offline", "--"]);
-    let mut unshare = Command::new("unshare");
-    unshare.args(UNSHARE).args(["sh", "-c", INSIDE, "sh"]);
-    let mut command = steps::around(unshare, &test);
-    command.args(["--ignored", "--nocapture", "realchain::homes::"]);
+    let mut command = in_closed_network("realchain::homes::measurement");
     command.env("HEARTH_HOMES", condition.to_string()).env("HEARTH_CHAIN_PROGRAMS", chain);
     command.env("HEARTH_PROGRAM", given.map_or_else(|| steps::released("hearth"), Ok)?);
     for (name, program) in others {
         command.env_remove(name).envs(program.map(|path| (name, path)));
     }
+    measure(command)
+}
+
+/// Measures full blocks on slow uploads, first with a cluster and then with a committee.
+pub(crate) fn upload() -> Result<()> {
+    ensure!(cfg!(target_os = "linux"), "the homes are network namespaces, which need Linux");
+    let mut runner = Runner::new(2);
+    runner.step(
+        "Building hearth as it is released",
+        cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
+    )?;
+    runner.step("Building the measurement", realchain::external_tests("build"))?;
+
+    for protocol in ["cluster", "committee"] {
+        steps::print_line(&format!("Measuring a {protocol}, for about six minutes ..."));
+        let mut command = in_closed_network(&format!("realchain::homes::upload::{protocol}"));
+        command.env("HEARTH_PROGRAM", steps::released("hearth")?);
+        measure(command)?;
+    }
+    Ok(())
+}
+
+/// A command that runs one of the external tests in its own namespaces.
+fn in_closed_network(test_name: &str) -> Command {
+    let mut test = realchain::external_tests("test");
+    test.args(["--quiet", "--offline", "--", "--ignored", "--nocapture", "--exact", test_name]);
+    let mut unshare = Command::new("unshare");
+    unshare.args(UNSHARE).args(["sh", "-c", INSIDE, "sh"]);
+    steps::around(unshare, &test)
+}
+
+fn measure(mut command: Command) -> Result<()> {
     ensure!(
         command.status().context("cannot start unshare")?.success(),
         "the measurement failed. The reason is above"

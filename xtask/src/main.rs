@@ -89,6 +89,9 @@ enum Task {
         /// Needs Linux.
         #[arg(long, conflicts_with = "filter")]
         unknown_peers: bool,
+        /// Measure full blocks on slow uploads, and run no other benchmarks. Needs Linux and root.
+        #[arg(long, conflicts_with_all = ["filter", "unknown_peers", "homes"])]
+        upload: bool,
         #[command(flatten)]
         homes: homes::Arguments,
     },
@@ -213,6 +216,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Real(arguments) => real::run(&arguments),
         Task::Check(arguments) => check::run(&arguments),
         Task::Bench { homes, .. } if homes.homes => homes::run(&homes),
+        Task::Bench { upload: true, .. } => homes::upload(),
         Task::Bench { unknown_peers: true, .. } => bench::unknown_peers(),
         Task::Bench { filter, .. } => bench::run(&filter),
         Task::Documents(Passed { arguments }) => in_tools("documents", &arguments),

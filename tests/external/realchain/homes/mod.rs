@@ -12,6 +12,7 @@ mod report;
 mod requests;
 mod stages;
 mod table;
+mod upload;
 mod usage;
 mod verdicts;
 

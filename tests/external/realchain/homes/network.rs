@@ -89,6 +89,17 @@ impl Homes {
     pub(super) fn take_traffic(&self) -> Traffic {
         std::mem::take(&mut self.traffic.lock().expect("no thread panics"))
     }
+
+    /// Limits what each operator's home sends to the others. Like a home router, it buffers packets
+    /// for up to 200 ms.
+    pub(super) fn limit_upload(&self, mbit: u64) {
+        for home in 0..OPERATORS {
+            let limit = format!(
+                "tc qdisc replace dev wan{home} root tbf rate {mbit}mbit burst 4k latency 200ms"
+            );
+            self.network.run(&home.to_string(), &limit).expect("the limit needs `tc`");
+        }
+    }
 }
 
 /// Adds a home. Returns its device to the other homes, or the step that failed.
