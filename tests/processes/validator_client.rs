@@ -7,7 +7,7 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
-use hearth_sim::http::now;
+use hearth_sim::http::{Server, now};
 use hearth_testkit::LATE;
 use hearth_tests::signing_client::{ValidatorClient, get, post, take_shares};
 use hearth_tests::{
@@ -15,7 +15,7 @@ use hearth_tests::{
     events, free_ports, hearth,
 };
 use hearth_types::{
-    AttestationData, ForkName, ProposerPreferences, ValidatorIndex, ValidatorPubkey,
+    AttestationData, ForkName, ProposerPreferences, Slot, ValidatorIndex, ValidatorPubkey,
     unsigned_attestation,
 };
 use serde_json::{Value, json};
@@ -35,11 +35,17 @@ async fn sign_every_kind_of_duty(fork: ForkName) {
         plan.chain(|chain| chain.with_all_duties().with_gas_limit(GAS_LIMIT)).create().await;
     let share = take_shares(&cluster.home(1)).remove(0);
     let port = free_ports(1)[0];
-    cluster.start_with(|number, command| {
-        if number == 1 {
-            command.args(["--validator-api-address", &format!("127.0.0.1:{port}")]);
-        }
-    });
+    // With its own beacon node, operator 1 doesn't hold the payloads of the others.
+    let own_node = Server::start(cluster.chain.clone()).await.expect("a port is free");
+    let urls = [cluster.url.clone(), own_node.url()];
+    cluster.start_at(
+        |number| &urls[usize::from(number == 1)],
+        |number, command| {
+            if number == 1 {
+                command.args(["--validator-api-address", &format!("127.0.0.1:{port}")]);
+            }
+        },
+    );
     cluster.node(1).wait_for("waiting for a validator client");
 
     // The validator client uses the public key of its share, and so does the response.
@@ -83,22 +89,27 @@ async fn sign_every_kind_of_duty(fork: ForkName) {
             cluster.log(1)
         );
         let slot = client.spec.slot_at(now()).expect("the chain has started").next();
-        let until = client.spec.slot_start(slot).millis_since(now());
-        tokio::time::sleep(std::time::Duration::from_millis(until)).await;
-        let members = cluster.chain.lock().sync_duties(&ours);
-        let preferences = ProposerPreferences {
-            dependent_root: cluster.chain.lock().dependent_root(client.spec.epoch_of(slot.next())),
-            proposal_slot: slot.next(),
+        let preferences = |slot: Slot| ProposerPreferences {
+            dependent_root: cluster.chain.lock().dependent_root(client.spec.epoch_of(slot)),
+            proposal_slot: slot,
             validator_index: index,
             fee_recipient: BURN_ADDRESS.parse().expect("an address"),
             target_gas_limit: GAS_LIMIT,
         };
+        // A turn of this loop can take more than a slot, and a block needs its preferences.
+        if fork == ForkName::Gloas {
+            refusals.extend(client.submit_preferences(preferences(slot)).await.err());
+        }
+
+        let until = client.spec.slot_start(slot).millis_since(now());
+        tokio::time::sleep(std::time::Duration::from_millis(until)).await;
+        let members = cluster.chain.lock().sync_duties(&ours);
         let of_fork = async {
             if fork == ForkName::Fulu {
                 return client.propose(slot, index).await;
             }
             let (preferred, proposed, attested) = tokio::join!(
-                client.submit_preferences(preferences),
+                client.submit_preferences(preferences(slot.next())),
                 client.propose_with_envelope(slot, index),
                 client.attest_to_payload(slot, index),
             );
