@@ -16,8 +16,8 @@ use hearth_types::{
 };
 use thiserror::Error;
 
-/// A request to the beacon nodes. The adapter retries temporary errors until the request's
-/// deadline, and then returns a failure.
+/// A request to the beacon nodes. The adapter retries after any error until the request's
+/// deadline, and then returns the last failure.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum BeaconRequest {
     /// Indexes and states of these validators.
@@ -236,6 +236,18 @@ pub enum BeaconFailure {
     /// Our beacon nodes follow different chains, and no chain has a majority among them.
     #[error("the beacon nodes contradict each other: {0}")]
     Split(String),
+}
+
+impl BeaconFailure {
+    /// The cause, without the words that name the kind of failure.
+    pub fn into_detail(self) -> String {
+        match self {
+            Self::Unreachable(detail)
+            | Self::Refused(detail)
+            | Self::Unusable(detail)
+            | Self::Split(detail) => detail,
+        }
+    }
 }
 
 /// The response to a [`BeaconRequest`].

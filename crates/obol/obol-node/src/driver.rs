@@ -34,8 +34,8 @@ use drill::CurrentDrill;
 use hearth_beacon::BeaconNodes;
 use hearth_crypto::{Verified, complete_slot};
 use hearth_duties::{
-    Alarm, Announcement, BeaconRequest, BeaconResponse, Combination, ConsensusDraft,
-    ConsensusMessage, DutyEvent, Input, Output, PartialSet, RequestWithDeadline, Workflow,
+    Alarm, BeaconRequest, BeaconResponse, Combination, ConsensusDraft, ConsensusMessage, DutyEvent,
+    Input, Output, PartialSet, RequestWithDeadline, Workflow,
 };
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
@@ -510,12 +510,11 @@ impl Driver {
         let beacon = Arc::clone(&self.beacon);
         let results = self.task_results.sender.clone();
         tasks.spawn(async move {
-            // Proposer preferences are resent for a whole slot, which must not delay a shutdown.
-            let is_resent_all_slot =
-                matches!(request.query, BeaconRequest::Announce(Announcement::Preferences(_)));
+            // An announcement can take a whole slot, which must not delay a shutdown.
+            let is_announcement = matches!(request.query, BeaconRequest::Announce(_));
             let reply = tokio::select! {
                 reply = beacon.answer(request, clock::now()) => reply,
-                () = results.closed(), if is_resent_all_slot => return,
+                () = results.closed(), if is_announcement => return,
             };
             // Fails only if the event loop has ended.
             let _unheard = results.send(TaskResult::Input(Input::BeaconResponse(reply))).await;

@@ -79,7 +79,7 @@ pub(crate) enum ObolApiError {
 impl ObolApiError {
     /// Whether other requests would fail too, because the service cannot be reached.
     fn is_outage(&self) -> bool {
-        matches!(self, Self::Service(error) if error.problem.is_temporary())
+        matches!(self, Self::Service(error) if error.problem.is_outage())
     }
 }
 

@@ -1,9 +1,6 @@
-//! Tracks which entries of a batch, such as attestations, have been accepted when the batch is
-//! submitted to several beacon nodes. No I/O.
+//! Works out which entries of a batch, such as attestations, a beacon node has rejected. No I/O.
 
-use std::collections::BTreeMap;
-
-use crate::error::{Problem, short, sounds_temporary};
+use crate::error::Problem;
 
 /// Entry of a batch that a node rejected.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -12,6 +9,12 @@ pub struct Rejection {
     pub index: usize,
     /// Message of the node, on one line of at most 2,000 characters.
     pub message: String,
+}
+
+impl From<Rejection> for Problem {
+    fn from(rejection: Rejection) -> Self {
+        Self::Status { status: 400, message: rejection.message, failures: Vec::new() }
+    }
 }
 
 /// A rejection that contains this text means that the node already has the attestation, because
@@ -43,54 +46,6 @@ pub(crate) fn parse_rejections(problem: Problem, count: usize) -> Result<Vec<Rej
         }
     }
     Ok(rejections)
-}
-
-/// The entries of a batch that no node has accepted yet. Maps each position in the batch to its
-/// latest rejection message, which is empty until a node rejects the entry.
-#[derive(Debug)]
-pub(crate) struct PendingEntries(BTreeMap<usize, String>);
-
-impl PendingEntries {
-    pub(crate) fn all(count: usize) -> Self {
-        Self((0..count).map(|index| (index, String::new())).collect())
-    }
-
-    /// Applies one node's response: removes the entries that it accepted, and stores its message
-    /// for each entry in `rejections`.
-    pub(crate) fn remove_accepted(&mut self, rejections: &[Rejection]) {
-        let refused: BTreeMap<_, _> = rejections.iter().map(|r| (r.index, &r.message)).collect();
-        self.0.retain(|index, last_message| match refused.get(index) {
-            Some(message) => {
-                last_message.clone_from(message);
-                true
-            }
-            None => false,
-        });
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    pub(crate) fn contains(&self, index: usize) -> bool {
-        self.0.contains_key(&index)
-    }
-
-    /// Whether a retry may help any entry.
-    pub(crate) fn is_temporary(&self) -> bool {
-        self.0.values().any(|last_message| sounds_temporary(last_message))
-    }
-
-    /// Describes the remaining entries in one sentence. `None` if none of them has a rejection
-    /// message.
-    pub(crate) fn describe(&self) -> Option<String> {
-        let last_message = self.0.values().find(|last_message| !last_message.is_empty())?;
-        Some(format!(
-            "{} of the signed messages not accepted: {}",
-            self.0.len(),
-            short(last_message)
-        ))
-    }
 }
 
 #[cfg(test)]
@@ -130,21 +85,5 @@ mod tests {
             let found = found.map(|list| list.iter().map(|r| r.index).collect::<Vec<_>>());
             assert_eq!(found, expected, "{name}");
         }
-    }
-
-    #[test]
-    fn rejected_entry_may_be_accepted_by_another_node() {
-        let rejection = |index| Rejection { index, message: "slot in the future".to_owned() };
-        let mut pending = PendingEntries::all(3);
-        pending.remove_accepted(&[rejection(0), rejection(2)]);
-        assert!(pending.contains(0) && !pending.contains(1) && pending.contains(2));
-        assert!(pending.is_temporary());
-        pending.remove_accepted(&[rejection(1), rejection(2)]);
-        assert_eq!(
-            pending.describe().as_deref(),
-            Some("1 of the signed messages not accepted: slot in the future")
-        );
-        pending.remove_accepted(&[]);
-        assert!(pending.is_empty() && pending.describe().is_none());
     }
 }

@@ -17,6 +17,9 @@ use crate::nodes::BeaconNodes;
 use crate::retry::retry_delays;
 use crate::url::{NodeUrl, RedactedUrl};
 
+/// The most time that a busy node gets to describe its chain: a slot on mainnet.
+const LONGEST_TIMEOUT: Duration = Duration::from_secs(12);
+
 /// A failure to connect that the owner has to fix.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum ConnectError {
@@ -72,13 +75,16 @@ pub async fn connect(
 ) -> Result<(BeaconNodes, ChainSpec), ConnectError> {
     let nodes = create_clients(urls, timeouts)?;
     let mut next_delay = retry_delays();
+    let mut timeout = timeouts.query;
     loop {
-        if let Some(spec) = common_chain(&nodes, &mut progress).await? {
+        if let Some(spec) = common_chain(&nodes, timeout, &mut progress).await? {
             let nodes = BeaconNodes::new(nodes, spec.clone());
             nodes.check().await;
             return Ok((nodes, spec));
         }
         sleep(next_delay()).await;
+        // The first rounds are short, so that a node that hangs doesn't hold up the others.
+        timeout = (timeout + timeouts.query).min(LONGEST_TIMEOUT);
     }
 }
 
@@ -129,11 +135,13 @@ pub async fn connect_within(
 /// Returns the chain that all answering nodes are on, or `None` if none answers.
 async fn common_chain(
     nodes: &[Arc<BeaconNode>],
+    timeout: Duration,
     progress: &mut impl FnMut(Progress),
 ) -> Result<Option<ChainSpec>, ConnectError> {
     // The first node that responded, and the chain that all nodes so far have in common.
     let mut common: Option<(RedactedUrl, ChainSpec)> = None;
-    let identities = join_all(nodes.iter().map(|node| node.identity())).await;
+    let clients: Vec<_> = nodes.iter().map(|node| node.with_min_timeout(timeout)).collect();
+    let identities = join_all(clients.iter().map(|node| node.identity(Duration::ZERO))).await;
     for (node, identity) in nodes.iter().zip(identities) {
         let url = node.name().clone();
         let identity = match identity {

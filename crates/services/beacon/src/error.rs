@@ -1,5 +1,8 @@
 //! The ways in which a single request to a beacon node or an execution client can fail.
 
+use std::collections::BTreeMap;
+
+use hearth_duties::BeaconFailure;
 use hearth_types::{
     CommitteeIndex, Epoch, InvalidSpec, Root, Slot, ValidatorIndex, ValidatorPubkey,
 };
@@ -91,6 +94,9 @@ pub struct EntryFailure {
 /// Response that does not match its request, or contradicts itself.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum WrongAnswer {
+    /// The node had our genesis before its connection was lost, and has another one now.
+    #[error("the node is now on another network")]
+    Genesis,
     /// The response is for another slot.
     #[error("requested slot {asked}, received slot {answered}")]
     Slot {
@@ -176,31 +182,14 @@ pub enum SpecProblem {
 }
 
 impl Problem {
-    /// Whether a retry may help.
-    ///
-    /// Source: obol-duties.md 4.1, 8; 429 and the gateway statuses count as the network.
-    pub fn is_temporary(&self) -> bool {
-        match self {
-            Self::Timeout { .. }
-            | Self::Connection(_)
-            | Self::NotYet(_)
-            | Self::Syncing { .. }
-            | Self::Optimistic => true,
-            Self::Status { status, message, failures } => {
-                matches!(status, 429 | 502..=504)
-                    || sounds_temporary(message)
-                    || failures.iter().any(|failure| sounds_temporary(&failure.message))
-            }
-            Self::TooLong { .. }
-            | Self::Malformed(_)
-            | Self::Wrong(_)
-            | Self::Spec(_)
-            | Self::Call { .. } => false,
-        }
+    /// Whether the server is down or overloaded, as opposed to refusing this request. Duties don't
+    /// ask: they retry after any error.
+    pub const fn is_outage(&self) -> bool {
+        self.is_unreachable() || matches!(self, Self::Status { status: 429 | 502..=504, .. })
     }
 
     /// Whether the node could not be reached, as opposed to a bad response.
-    pub fn is_unreachable(&self) -> bool {
+    pub const fn is_unreachable(&self) -> bool {
         matches!(self, Self::Timeout { .. } | Self::Connection(_))
     }
 
@@ -224,11 +213,53 @@ impl Problem {
     }
 }
 
-/// Whether a rejection's message suggests that the same request may succeed later. Source:
-/// obol-duties.md 4.1.
-pub(crate) fn sounds_temporary(message: &str) -> bool {
-    let message = message.to_lowercase();
-    ["future", "current or previous", "retryable"].iter().any(|words| message.contains(words))
+impl From<&BeaconError> for BeaconFailure {
+    fn from(error: &BeaconError) -> Self {
+        let message = error.to_string();
+        match error.problem {
+            Problem::Status { .. } => Self::Refused(message),
+            Problem::Timeout { .. }
+            | Problem::Connection(_)
+            | Problem::NotYet(_)
+            | Problem::Syncing { .. }
+            | Problem::Optimistic => Self::Unreachable(message),
+            Problem::TooLong { .. }
+            | Problem::Malformed(_)
+            | Problem::Wrong(_)
+            | Problem::Spec(_)
+            | Problem::Call { .. } => Self::Unusable(message),
+        }
+    }
+}
+
+/// The last failure of a request at each node, by the node's index.
+#[derive(Debug, Default)]
+pub(crate) struct Failures(BTreeMap<usize, BeaconFailure>);
+
+impl Failures {
+    /// Records a failure. Silence doesn't replace a response, which says more.
+    pub(crate) fn add(&mut self, index: usize, failure: BeaconFailure) {
+        let is_silence = |failure: &BeaconFailure| matches!(failure, BeaconFailure::Unreachable(_));
+        if !is_silence(&failure) || self.0.get(&index).is_none_or(is_silence) {
+            self.0.insert(index, failure);
+        }
+    }
+
+    /// Combines the failures of all nodes. It's a refusal if any node refused.
+    pub(crate) fn combine(self) -> BeaconFailure {
+        if self.0.is_empty() {
+            return BeaconFailure::Unreachable("the deadline passed first".to_owned());
+        }
+
+        let kind = if self.0.values().any(|it| matches!(it, BeaconFailure::Refused(_))) {
+            BeaconFailure::Refused
+        } else if self.0.values().any(|it| matches!(it, BeaconFailure::Unusable(_))) {
+            BeaconFailure::Unusable
+        } else {
+            BeaconFailure::Unreachable
+        };
+        kind(Vec::from_iter(self.0.into_values().map(BeaconFailure::into_detail)).join("; "))
+    }
 }
 
 /// Shortens text from a server for display: one line of at most 200 characters, with an ellipsis if
@@ -256,7 +287,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_recoverable_problems_are_temporary() {
+    fn outage_is_told_from_a_refusal_by_its_status_alone() {
         let status = |status, message: &str| Problem::Status {
             status,
             message: message.to_owned(),
@@ -265,29 +296,20 @@ mod tests {
         for (problem, expected) in [
             (Problem::Timeout { budget_ms: 2_000 }, true),
             (Problem::Connection("connection refused".to_owned()), true),
-            (Problem::Syncing { behind_slots: 9 }, true),
-            (Problem::Optimistic, true),
-            (Problem::NotYet("No sync committee contribution".to_owned()), true),
             (status(503, ""), true),
             (status(502, ""), true),
             (status(504, ""), true),
             (status(429, "slow down"), true),
-            (status(500, "Requested slot 999999 is in the future"), true),
-            (status(400, "Epoch must be Current or Previous"), true),
-            (status(400, "retryable"), true),
+            (status(500, "Requested slot 999999 is in the future"), false),
             (status(400, "Cannot get duties for epoch more than one ahead"), false),
-            (status(500, "Input must be 48 bytes"), false),
             (status(404, "Block not found"), false),
             (status(302, ""), false),
             (Problem::TooLong { limit_bytes: 1 }, false),
             (Problem::Malformed("eof".to_owned()), false),
             (Problem::Wrong(WrongAnswer::Committee(CommitteeIndex::new(1))), false),
         ] {
-            assert_eq!(problem.is_temporary(), expected, "{problem:?}");
+            assert_eq!(problem.is_outage(), expected, "{problem:?}");
         }
-        let entry = EntryFailure { index: 0, message: "attestation from a FUTURE slot".to_owned() };
-        let batch = Problem::Status { status: 400, message: String::new(), failures: vec![entry] };
-        assert!(batch.is_temporary());
     }
 
     #[test]

@@ -329,7 +329,7 @@ impl ExecutionClient {
             let answer = self.send_with_rate_limit_retries(route, params, timeout).await;
             let delay = next_delay();
             match answer {
-                Err(error) if error.problem.is_temporary() && Instant::now() + delay < deadline => {
+                Err(error) if error.problem.is_outage() && Instant::now() + delay < deadline => {
                     sleep(delay).await;
                 }
                 answer => return answer?.map_err(|rpc_error| self.call_error(route, &rpc_error)),

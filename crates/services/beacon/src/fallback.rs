@@ -1,27 +1,22 @@
 //! Failover between beacon nodes: the order in which to ask them, when to try the next one because
 //! a node isn't responding, and which response to use when they differ.
 //!
-//! A node is *usable* if it's reachable, synced and on our chain. It's *healthy* if it also isn't
-//! slow, stalled, behind or without its execution client. The other usable nodes are the *second
-//! choice*. Nodes are identified by their index in the owner's list.
-//!
-//! Most functions take `ask`, which sends the request to one node, and the `epoch` that the request
-//! is about. A node whose fork schedule differs from ours by that epoch is skipped.
+//! Nodes are ranked in `status`, and identified by their index in the owner's list. Those that
+//! aren't usable come last. Most functions take `ask`, which sends the request to one node, and the
+//! `epoch` that the request is about.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt as _;
-use futures::stream::FuturesUnordered;
 use hearth_duties::BeaconFailure;
 use hearth_types::{AttestationData, Checkpoint, Epoch, Slot};
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
-use crate::error::{BeaconError, Problem};
+use crate::attempts::{Attempts, Limits};
+use crate::error::{BeaconError, Failures};
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
-use crate::retry::retry_delays;
 use crate::status::{nodes_by_tier, ranked, ranked_by_head};
 
 /// How long to wait for a node before asking the next one as well. A healthy node answers most
@@ -43,90 +38,72 @@ impl BeaconNodes {
     ) -> Result<AttestationData, BeaconFailure> {
         let ask =
             |node: Arc<BeaconNode>| async move { node.attestation_data(&self.spec, slot).await };
-        let epoch = Some(self.spec.epoch_of(slot));
-        let ask_in_time = |node: Arc<BeaconNode>| {
-            // Second-choice nodes are only asked after the healthy ones have failed. So if there
-            // are any, keep the usual short timeout instead of waiting until the deadline.
-            let [healthy, others] = nodes_by_tier(&self.statuses.borrow(), epoch);
-            let has_second_choice = !healthy.is_empty() && !others.is_empty();
-            let until = if has_second_choice { None } else { self.request_deadline(deadline) };
-            ask(node.with_deadline(until))
-        };
-        self.repeat_until(deadline, || self.compare_data(slot, ask_in_time)).await
+        self.compare_data(deadline, slot, ask).await
     }
 
-    /// Asks all healthy nodes at once and returns the majority's data. Second-choice nodes are only
-    /// asked if no healthy node returns any data.
+    /// Asks all healthy nodes at once and returns the majority's data. The next tier is only asked
+    /// once they have all failed, or have had the usual time for a request.
     async fn compare_data<Answer>(
         &self,
+        deadline: Instant,
         slot: Slot,
         ask: impl Fn(Arc<BeaconNode>) -> Answer,
-    ) -> Result<AttestationData, RequestErrors>
+    ) -> Result<AttestationData, BeaconFailure>
     where
         Answer: Future<Output = Result<AttestationData, BeaconError>>,
     {
         let epoch = Some(self.spec.epoch_of(slot));
-        self.check_if_none_is_usable(epoch).await;
+        let mut tiers = Vec::from(nodes_by_tier(&self.statuses.borrow(), epoch));
+        tiers.push(self.others_than(&tiers.concat()));
+        let tier_timeout = self.nodes.first().map_or(FALLBACK_DELAY, |node| node.timeouts().query);
 
-        let [healthy, others] = nodes_by_tier(&self.statuses.borrow(), epoch);
-        let nodes =
-            healthy.iter().filter_map(|index| Some((*index, Arc::clone(self.nodes.get(*index)?))));
-        let ask_one = |(index, node)| {
-            let answer = ask(node);
-            async move { (index, answer.await) }
+        let attempt = |index, node: Arc<BeaconNode>| {
+            self.ask_verified(index, Arc::clone(&node), epoch, ask(node))
         };
-        let mut in_flight: FuturesUnordered<_> = nodes.map(ask_one).collect();
+        let mut attempts = Attempts::new(self, Limits::until(deadline), attempt);
+        let Some((first, data)) = attempts.first_answer(&tiers, tier_timeout).await else {
+            return Err(attempts.into_failure());
+        };
 
-        let mut errors = RequestErrors::default();
-        let mut responses = AttestationDataByNode::default();
-        // The first successful response starts the clock for the others.
-        let mut wait_until = None;
-        let mut answered = BTreeSet::new();
+        // Compare the response with those of the same tier. A node that has failed is only waited
+        // for if the first one needed a retry too.
+        let rank = tiers.iter().position(|tier| tier.contains(&first)).unwrap_or_default();
+        let same_tier = tiers.get(rank).cloned().unwrap_or_default();
+        let not_worse: Vec<usize> = tiers.into_iter().take(rank + 1).flatten().collect();
+        let mut responses = AttestationDataByNode([(first, data)].into());
+        let wait_until = Instant::now() + OTHER_RESPONSES_TIMEOUT;
         loop {
-            let next = match wait_until {
-                None => in_flight.next().await,
-                Some(until) => timeout_at(until, in_flight.next()).await.unwrap_or_default(),
+            let is_awaited = |index: &&usize| {
+                !responses.0.contains_key(index) && attempts.ended(**index) < attempts.ended(first)
             };
-            let Some((index, response)) = next else { break };
-
-            answered.insert(index);
-            match response {
-                Ok(data) => {
-                    responses.0.insert(index, data);
-                    wait_until.get_or_insert_with(|| Instant::now() + OTHER_RESPONSES_TIMEOUT);
-                }
-                Err(error) => {
-                    self.record_error(index, &error);
-                    errors.add(&error);
-                }
-            }
-            if responses.has_absolute_majority(responses.0.len() + in_flight.len()) {
+            let awaited: Vec<usize> = same_tier.iter().filter(is_awaited).copied().collect();
+            if awaited.is_empty()
+                || responses.has_absolute_majority(responses.0.len() + awaited.len())
+            {
                 break;
             }
-        }
 
-        // A node only counts as unresponsive if its response could still have mattered.
-        if !responses.has_absolute_majority(responses.0.len() + in_flight.len()) {
-            for index in &healthy {
-                if !answered.contains(index) {
-                    self.mark_slow(*index);
+            match timeout_at(wait_until, attempts.next()).await {
+                Ok(Some((index, Some(data)))) if not_worse.contains(&index) => {
+                    responses.0.insert(index, data);
+                }
+                Ok(Some(_)) => {}
+                Ok(None) | Err(_) => {
+                    self.mark_slow(awaited);
+                    break;
                 }
             }
         }
-
-        if responses.0.is_empty() {
-            return self.mark_slow_and_take_answer(
-                self.ask_in_order(others, FALLBACK_DELAY, errors, epoch, ask).await,
-            );
-        }
+        let overtaken = not_worse.into_iter().filter(|index| !same_tier.contains(index));
+        self.mark_slow(overtaken.filter(|index| attempts.ended(*index) == 0));
 
         let head_of = |index: usize| self.statuses.borrow().get(index)?.head_in(slot);
         let Some(majority) = responses.majority_data(head_of) else {
             // Report the disagreement at once instead of retrying, so that this operator doesn't
             // support another operator's proposed attestation data in the meantime.
-            errors.temporary = false;
-            errors.split = Some(format!("they see different checkpoints in slot {slot}"));
-            return Err(errors);
+            return Err(BeaconFailure::Split(format!(
+                "they see different checkpoints in slot {slot}"
+            )));
         };
 
         // Nodes that disagree with the majority are asked last for other requests.
@@ -138,8 +115,8 @@ impl BeaconNodes {
         Ok(majority)
     }
 
-    /// Asks the nodes, best first, and retries until one gives a valid response, every failure is
-    /// permanent, or the deadline has passed.
+    /// Asks the nodes, best first, and retries until one gives a valid response or the deadline has
+    /// passed.
     pub(crate) async fn ask_until<T, Answer>(
         &self,
         deadline: Instant,
@@ -149,11 +126,11 @@ impl BeaconNodes {
     where
         Answer: Future<Output = Result<T, BeaconError>>,
     {
-        let ask = |node: Arc<BeaconNode>| ask(node.with_deadline(self.request_deadline(deadline)));
-        self.repeat_until(deadline, || async {
-            self.mark_slow_and_take_answer(self.ask(FALLBACK_DELAY, epoch, &ask).await)
-        })
-        .await
+        let nodes = ranked(&self.statuses.borrow(), epoch);
+        let FirstAnswer { answer, overtaken } =
+            self.ask_in_order(nodes, Limits::until(deadline), FALLBACK_DELAY, epoch, ask).await?;
+        self.mark_slow(overtaken);
+        Ok(answer)
     }
 
     /// Like [`Self::ask_until`], for data that depends on the head of the chain in `slot`. Nodes
@@ -162,7 +139,7 @@ impl BeaconNodes {
     /// node before asking the next one as well.
     pub(crate) async fn ask_about_head<T, Answer>(
         &self,
-        deadline: Instant,
+        limits: Limits,
         fallback_delay: Duration,
         slot: Slot,
         ask: impl Fn(Arc<BeaconNode>) -> Answer,
@@ -171,129 +148,39 @@ impl BeaconNodes {
         Answer: Future<Output = Result<T, BeaconError>>,
     {
         let epoch = self.spec.epoch_of(slot);
-        let ask = |node: Arc<BeaconNode>| ask(node.with_deadline(self.request_deadline(deadline)));
-        let round = || async {
-            self.check_if_none_is_usable(Some(epoch)).await;
-            let nodes = ranked_by_head(&self.statuses.borrow(), epoch, slot);
-            let first = self
-                .ask_in_order(nodes, fallback_delay, RequestErrors::default(), Some(epoch), &ask)
-                .await;
-            first.map(|FirstAnswer { answer, .. }| answer)
-        };
-        self.repeat_until(deadline, round).await
+        let nodes = ranked_by_head(&self.statuses.borrow(), epoch, slot);
+        Ok(self.ask_in_order(nodes, limits, fallback_delay, Some(epoch), ask).await?.answer)
     }
 
-    /// Repeats a round of requests with backoff, until it succeeds, fails for good, or the deadline
-    /// passes.
-    async fn repeat_until<T, Round>(
-        &self,
-        deadline: Instant,
-        round: impl Fn() -> Round,
-    ) -> Result<T, BeaconFailure>
-    where
-        Round: Future<Output = Result<T, RequestErrors>>,
-    {
-        let mut last = RequestErrors::default();
-        let attempts = async {
-            let mut next_delay = retry_delays();
-            loop {
-                match round().await {
-                    Ok(answer) => return Some(answer),
-                    Err(errors) => last = errors,
-                }
-                if !last.temporary {
-                    return None;
-                }
-                sleep(next_delay()).await;
-            }
-        };
-
-        match timeout_at(deadline, attempts).await {
-            Ok(Some(answer)) => Ok(answer),
-            Ok(None) => Err(last.into_failure()),
-            Err(_) => Err(last.into_unreachable()),
-        }
-    }
-
-    /// Asks the usable nodes once, best first. If none is usable, runs a health check first.
-    async fn ask<T, Answer>(
-        &self,
-        fallback_delay: Duration,
-        epoch: Option<Epoch>,
-        ask: impl Fn(Arc<BeaconNode>) -> Answer,
-    ) -> Result<FirstAnswer<T>, RequestErrors>
-    where
-        Answer: Future<Output = Result<T, BeaconError>>,
-    {
-        self.check_if_none_is_usable(epoch).await;
-        let usable = ranked(&self.statuses.borrow(), epoch);
-        self.ask_in_order(usable, fallback_delay, RequestErrors::default(), epoch, ask).await
-    }
-
-    /// Asks these nodes in order, and returns the first successful response. The next node is asked
-    /// when a request fails, or after `fallback_delay` without a response. Earlier requests keep
-    /// running.
+    /// Asks these nodes in order and then the others, and returns the first successful response.
+    /// The next node is asked when one fails, or after `fallback_delay` without a response.
     async fn ask_in_order<T, Answer>(
         &self,
-        nodes: Vec<usize>,
+        mut nodes: Vec<usize>,
+        limits: Limits,
         fallback_delay: Duration,
-        mut errors: RequestErrors,
         epoch: Option<Epoch>,
         ask: impl Fn(Arc<BeaconNode>) -> Answer,
-    ) -> Result<FirstAnswer<T>, RequestErrors>
+    ) -> Result<FirstAnswer<T>, BeaconFailure>
     where
         Answer: Future<Output = Result<T, BeaconError>>,
     {
-        let mut others = nodes.into_iter();
-        let mut in_flight = FuturesUnordered::new();
-        let mut overtaken = Vec::new();
-        loop {
-            let next = others.next().and_then(|index| Some((index, self.nodes.get(index)?)));
-            if let Some((index, node)) = next {
-                let answer = ask(Arc::clone(node));
-                in_flight.push(async move { (index, answer.await) });
-            }
+        nodes.extend(self.others_than(&nodes));
+        let attempt = |index, node: Arc<BeaconNode>| {
+            self.ask_verified(index, Arc::clone(&node), epoch, ask(node))
+        };
+        let mut attempts = Attempts::new(self, limits, attempt);
+        let groups: Vec<_> = nodes.iter().map(|index| vec![*index]).collect();
+        let Some((first, answer)) = attempts.first_answer(&groups, fallback_delay).await else {
+            return Err(attempts.into_failure());
+        };
 
-            // Once every node has been asked, there's nothing left to do but wait.
-            let answer = if others.len() == 0 {
-                in_flight.next().await
-            } else {
-                let Ok(answer) = timeout(fallback_delay, in_flight.next()).await else {
-                    if let Some((index, _)) = next {
-                        overtaken.push(index);
-                    }
-                    continue;
-                };
-                answer
-            };
-
-            match answer {
-                Some((answered, Ok(answer))) => {
-                    overtaken.retain(|index| *index != answered);
-                    return Ok(FirstAnswer { answer, overtaken });
-                }
-                Some((index, Err(error))) => {
-                    self.record_error(index, &error);
-                    errors.add(&error);
-                }
-                None => return Err(self.explain_with_statuses(errors, epoch)),
-            }
-        }
+        let earlier = nodes.into_iter().take_while(|index| *index != first);
+        let overtaken = earlier.filter(|index| attempts.ended(*index) == 0).collect();
+        Ok(FirstAnswer { answer, overtaken })
     }
 
-    /// Returns the answer, and marks the nodes that it overtook as slow.
-    fn mark_slow_and_take_answer<T>(
-        &self,
-        outcome: Result<FirstAnswer<T>, RequestErrors>,
-    ) -> Result<T, RequestErrors> {
-        let FirstAnswer { answer, overtaken } = outcome?;
-        for index in overtaken {
-            self.mark_slow(index);
-        }
-        Ok(answer)
-    }
-
-    /// Asks the usable nodes one after the other, without retries, for data that no duty needs.
+    /// Asks the nodes one after the other, without retries, for data that no duty needs.
     ///
     /// A failure doesn't affect the node's status. A block that is too large, or a state that the
     /// node has pruned, must not move duties to other nodes.
@@ -305,44 +192,37 @@ impl BeaconNodes {
     where
         Answer: Future<Output = Result<T, BeaconError>>,
     {
-        let mut errors = RequestErrors::default();
-        let usable = ranked(&self.statuses.borrow(), epoch);
-        for node in usable.into_iter().filter_map(|index| self.nodes.get(index).cloned()) {
-            match ask(node).await {
+        let mut failures = Failures::default();
+        let mut may_answer_later = false;
+        for (rank, node) in self.verified_nodes(epoch).await?.into_iter().enumerate() {
+            let error = match ask(Arc::clone(node)).await {
                 Ok(answer) => return Ok(answer),
-                Err(error) => errors.add(&error),
-            }
+                Err(error) => error,
+            };
+            let failure = BeaconFailure::from(&error);
+            may_answer_later |=
+                error.problem.is_outage() || matches!(failure, BeaconFailure::Unreachable(_));
+            failures.add(rank, failure);
         }
-        Err(self.explain_with_statuses(errors, epoch).into_failure())
+
+        // Callers take a refusal to mean that no node supports the request.
+        let failure = failures.combine();
+        Err(if may_answer_later {
+            BeaconFailure::Unreachable(failure.into_detail())
+        } else {
+            failure
+        })
     }
 
-    /// If `errors` is empty, no node could be asked. This then fills it with the reason why each
-    /// node is unusable, and marks it as temporary.
-    pub(crate) fn explain_with_statuses(
-        &self,
-        mut errors: RequestErrors,
-        epoch: Option<Epoch>,
-    ) -> RequestErrors {
-        if errors.messages.is_empty() {
-            errors.temporary = true;
-            errors.messages =
-                self.statuses.borrow().iter().map(|status| status.unusable_reason(epoch)).collect();
-        }
-        errors
-    }
-
-    async fn check_if_none_is_usable(&self, epoch: Option<Epoch>) {
-        let none_is_usable = ranked(&self.statuses.borrow(), epoch).is_empty();
-        if none_is_usable {
-            self.recheck().await;
-        }
+    fn others_than(&self, nodes: &[usize]) -> Vec<usize> {
+        (0..self.nodes.len()).filter(|index| !nodes.contains(index)).collect()
     }
 }
 
-/// The first successful response of a round.
+/// The first successful response to a request.
 struct FirstAnswer<T> {
     answer: T,
-    /// The other nodes that hadn't responded within the fallback delay.
+    /// The better-ranked nodes that haven't responded yet.
     overtaken: Vec<usize>,
 }
 
@@ -381,51 +261,16 @@ const fn checkpoints(data: &AttestationData) -> [Checkpoint; 2] {
     [data.source, data.target]
 }
 
-/// The errors from one round, in which each node is asked at most once.
-#[derive(Debug, Default)]
-pub(crate) struct RequestErrors {
-    /// Whether another round may help.
-    pub(crate) temporary: bool,
-    /// Whether a node rejected the request, as opposed to an invalid response.
-    pub(crate) refused: bool,
-    /// Set if the nodes' responses are each valid, but contradict each other.
-    pub(crate) split: Option<String>,
-    /// The error message of each node.
-    pub(crate) messages: Vec<String>,
-}
-
-impl RequestErrors {
-    pub(crate) fn add(&mut self, error: &BeaconError) {
-        self.temporary |= error.problem.is_temporary();
-        self.refused |= matches!(error.problem, Problem::Status { .. });
-        self.messages.push(error.to_string());
-    }
-
-    pub(crate) fn into_failure(self) -> BeaconFailure {
-        match self {
-            Self { split: Some(words), .. } => BeaconFailure::Split(words),
-            Self { temporary: true, .. } => self.into_unreachable(),
-            Self { refused: true, messages: words, .. } => BeaconFailure::Refused(words.join("; ")),
-            Self { messages: words, .. } => BeaconFailure::Unusable(words.join("; ")),
-        }
-    }
-
-    /// Reports that no node responded in time, whatever the individual errors were.
-    pub(crate) fn into_unreachable(mut self) -> BeaconFailure {
-        if self.messages.is_empty() {
-            self.messages.push("the deadline passed first".to_owned());
-        }
-        BeaconFailure::Unreachable(self.messages.join("; "))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use hearth_types::{CommitteeIndex, Root};
+    use tokio::time::sleep;
 
     use super::*;
+    use crate::attempts::REPORT_LEAD;
+    use crate::error::Problem;
     use crate::network::chain_spec;
     use crate::{Timeouts, WrongAnswer, wire};
 
@@ -457,22 +302,75 @@ mod tests {
         Problem::Status { status: 503, message: "busy".to_owned(), failures: vec![] }
     }
 
+    // Shows: retry-until-deadline
     #[tokio::test(start_paused = true)]
-    async fn request_is_repeated_with_growing_waits_until_deadline() {
+    async fn any_failure_is_retried_until_the_deadline_but_at_most_eight_times_a_slot() {
+        let status =
+            |status| Problem::Status { status, message: "no".to_owned(), failures: vec![] };
+        let problems = [400, 404, 500, 503].map(status).into_iter();
+        for problem in problems.chain([Problem::Malformed("no".to_owned())]) {
+            let nodes = nodes_marked_healthy(1);
+            let slot = Duration::from_millis(nodes.spec.slot_ms());
+            let started = Instant::now();
+            let asked = std::sync::Mutex::new(Vec::new());
+            let ask = |node: Arc<BeaconNode>| {
+                asked.lock().unwrap().push(started.elapsed());
+                std::future::ready(Err::<(), _>(error(&node, problem.clone())))
+            };
+            let failure = nodes.ask_until(started + 10 * slot, None, ask).await.unwrap_err();
+
+            assert!(failure.to_string().ends_with(": no"), "{failure}");
+            assert_eq!(started.elapsed(), 10 * slot - REPORT_LEAD, "on virtual time");
+            let asked = asked.into_inner().unwrap();
+            assert_eq!(asked.iter().filter(|at| **at < slot).count(), 8, "{asked:?}");
+            assert!((16..=18).contains(&asked.len()), "then once a slot: {asked:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn last_refusal_is_reported_even_if_the_node_falls_silent() {
         let nodes = nodes_marked_healthy(1);
-        let asked = AtomicU32::new(0);
-        let started = Instant::now();
-        let deadline = started + Duration::from_secs(60);
-        let answer = nodes
-            .ask_until(deadline, None, async |node: Arc<BeaconNode>| {
-                asked.fetch_add(1, Ordering::Relaxed);
-                Err::<(), _>(error(&node, busy()))
-            })
-            .await;
-        assert!(matches!(answer, Err(BeaconFailure::Unreachable(words)) if words.contains("busy")));
-        assert_eq!(started.elapsed().as_secs(), 60, "on virtual time");
-        // Waits of 250 ms growing by 1.6 to 12 s: eleven or twelve fit into a minute.
-        assert!((11..=13).contains(&asked.load(Ordering::Relaxed)), "{asked:?}");
+        let turn = AtomicU32::new(0);
+        let ask = |node: Arc<BeaconNode>| {
+            let problem = match turn.fetch_add(1, Ordering::Relaxed) {
+                0 => busy(),
+                1 => Problem::Status { status: 400, message: "no".to_owned(), failures: vec![] },
+                _ => Problem::Timeout { budget_ms: 1 },
+            };
+            std::future::ready(Err::<(), _>(error(&node, problem)))
+        };
+        let answer = nodes.ask_until(Instant::now() + Duration::from_secs(9), None, ask).await;
+        let refusal = "http://127.0.0.1:1: /route: status 400: no";
+        assert_eq!(answer, Err(BeaconFailure::Refused(refusal.to_owned())));
+    }
+
+    // Shows: retry-until-deadline
+    #[tokio::test(start_paused = true)]
+    async fn fallback_that_hangs_does_not_delay_a_retry() {
+        let data = wire::data(include_bytes!("../tests/vectors/attestation_data.json")).unwrap();
+        let data: AttestationData = data;
+        for compares in [false, true] {
+            let nodes = nodes_marked_healthy(2);
+            nodes.mark_slow([1]);
+            let turn = AtomicU32::new(0);
+            let ask = async |node: Arc<BeaconNode>| {
+                if node.name().to_string().ends_with(":2") {
+                    std::future::pending::<()>().await;
+                }
+                let is_first = turn.fetch_add(1, Ordering::Relaxed) == 0;
+                if is_first { Err(error(&node, busy())) } else { Ok(data) }
+            };
+
+            let started = Instant::now();
+            let deadline = started + Duration::from_secs(60);
+            let answer = if compares {
+                nodes.compare_data(deadline, data.slot, ask).await
+            } else {
+                nodes.ask_until(deadline, None, ask).await
+            };
+            assert_eq!(answer, Ok(data));
+            assert!(started.elapsed() < Duration::from_millis(140), "one pause, on virtual time");
+        }
     }
 
     #[tokio::test(start_paused = true)]
@@ -489,7 +387,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn each_round_asks_every_node_and_the_failure_names_them() {
+    async fn every_node_is_asked_and_the_failure_names_them() {
         let nodes = nodes_marked_healthy(3);
         let wrong = || Problem::Wrong(WrongAnswer::Committee(hearth_types::CommitteeIndex::new(1)));
         let refused =
@@ -497,7 +395,7 @@ mod tests {
         for (name, problems, expected) in [
             ("all invalid", [wrong(), wrong(), wrong()], "unusable"),
             ("one rejects", [wrong(), refused(), wrong()], "rejected the request"),
-            ("one is busy", [wrong(), refused(), busy()], "in time"),
+            ("one is busy", [wrong(), wrong(), busy()], "rejected the request"),
         ] {
             let turn = AtomicU32::new(0);
             let deadline = Instant::now() + Duration::from_millis(100);
@@ -545,7 +443,9 @@ mod tests {
             let deadline = started + Duration::from_secs(4);
             let fallback_delay = Duration::from_millis(alone_ms);
             assert_eq!(
-                nodes.ask_about_head(deadline, fallback_delay, Slot::new(34), make).await,
+                nodes
+                    .ask_about_head(Limits::until(deadline), fallback_delay, Slot::new(34), make)
+                    .await,
                 Ok(answered_by),
                 "{name}"
             );
@@ -569,7 +469,7 @@ mod tests {
             let deadline = Instant::now() + Duration::from_secs(4);
             let fallback_delay = FALLBACK_DELAY;
             assert_eq!(
-                nodes.ask_about_head(deadline, fallback_delay, slot, make).await,
+                nodes.ask_about_head(Limits::until(deadline), fallback_delay, slot, make).await,
                 Ok(expected),
                 "{name}: block"
             );
@@ -584,7 +484,7 @@ mod tests {
                 target: checkpoint(4),
             };
             let see = |node: Arc<BeaconNode>| async move { Ok(data(number(&node))) };
-            let voted = nodes.compare_data(slot, see).await.unwrap();
+            let voted = nodes.compare_data(deadline, slot, see).await.unwrap();
             assert_eq!(voted, data(expected), "{name}: attestation");
         }
     }
@@ -616,8 +516,31 @@ mod tests {
                 sleep(Duration::from_millis(answers_ms[at])).await;
                 Ok(data)
             };
-            let voted = nodes.compare_data(slot, ask).await.unwrap();
+            let voted =
+                nodes.compare_data(started + Duration::from_secs(60), slot, ask).await.unwrap();
             assert_eq!((voted, started.elapsed().as_millis()), (data, after_ms), "{name}");
+        }
+    }
+
+    // Shows: beacon-node-disagreement
+    #[tokio::test(start_paused = true)]
+    async fn nodes_that_are_all_slow_or_all_retried_still_have_to_agree() {
+        let data: AttestationData =
+            wire::data(include_bytes!("../tests/vectors/attestation_data.json")).unwrap();
+        for (response_ms, failures) in [(2_500, 0), (10, 2), (10, 6)] {
+            let nodes = nodes_marked_healthy(2);
+            let turn = AtomicU32::new(0);
+            let ask = async |node: Arc<BeaconNode>| {
+                let has_failed = turn.fetch_add(1, Ordering::Relaxed) < failures;
+                let is_first = node.name().to_string().ends_with(":1");
+                sleep(Duration::from_millis(response_ms + if is_first { 0 } else { 50 })).await;
+                let root = Root::new([u8::from(is_first); 32]);
+                let own = AttestationData { target: Checkpoint { root, ..data.target }, ..data };
+                if has_failed { Err(error(&node, busy())) } else { Ok(own) }
+            };
+            let deadline = Instant::now() + Duration::from_secs(60);
+            let outcome = nodes.compare_data(deadline, data.slot, ask).await;
+            assert!(matches!(outcome, Err(BeaconFailure::Split(_))), "{failures}: {outcome:?}");
         }
     }
 

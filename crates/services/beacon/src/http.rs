@@ -2,7 +2,7 @@
 //! the size of responses and the time they may take, and never follows redirects.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use hearth_types::ForkName;
@@ -85,6 +85,8 @@ pub(crate) struct Http {
     /// While this is set, requests fail without being sent. A live drill uses it to simulate an
     /// outage.
     is_unplugged: AtomicBool,
+    /// How many requests have lost their connection, or haven't got one.
+    lost_connections: AtomicU64,
 }
 
 /// The operating system has no certificates to verify an `https` node.
@@ -156,7 +158,15 @@ impl Http {
             .build()
             .map_err(|error| setup_error(&error.without_url()))?;
         let secrets = base.secrets();
-        Ok(Self { client, base, name, secrets, web, is_unplugged: AtomicBool::new(false) })
+        Ok(Self {
+            client,
+            base,
+            name,
+            secrets,
+            web,
+            is_unplugged: false.into(),
+            lost_connections: 0.into(),
+        })
     }
 
     /// Starts or ends a simulated outage.
@@ -175,10 +185,19 @@ impl Http {
         &self.name
     }
 
+    pub(crate) fn lost_connections(&self) -> u64 {
+        self.lost_connections.load(Ordering::SeqCst)
+    }
+
     /// Builds the error for a failed request to this server. Servers often repeat the path or the
     /// login of a request that they reject, so this removes the URL's secrets.
     pub(crate) fn error(&self, route: Route, problem: impl Into<Problem>) -> BeaconError {
         let mut problem = problem.into();
+        // With status 502, a proxy reports that its own connection failed.
+        if matches!(problem, Problem::Connection(_) | Problem::Status { status: 502, .. }) {
+            self.lost_connections.fetch_add(1, Ordering::SeqCst);
+        }
+
         for message in problem.server_messages_mut() {
             *message = self.secrets.remove_from(message);
         }

@@ -26,6 +26,7 @@
 //! node, wire, check   one beacon node's endpoints, their JSON, and the checks on each response
 //! nodes, status       all configured nodes, their health and their ranking
 //! requests, fallback  requests for duties, and failover between the nodes
+//! attempts, verify    the two rules: every failure is retried, and only an answer excludes a node
 //! submit, batch       publishing signed duties, with the rule for payloads in `submit_payload`
 //! reader              who has attested in recent blocks
 //! stake, balances     deposits and balances, for the owner
@@ -39,6 +40,8 @@
 //! - Credentials in a URL never reach an error or a log.
 
 mod absent_routes;
+mod announce;
+mod attempts;
 mod balance_queues;
 mod balances;
 mod batch;
@@ -73,7 +76,6 @@ mod nodes;
 mod old_states;
 mod past;
 mod past_queries;
-mod preferences;
 mod proxy;
 mod published_payload;
 mod queue_entries;
@@ -94,6 +96,7 @@ mod submit_payload;
 mod teku_tests;
 mod unexpected;
 mod url;
+mod verify;
 mod web_service;
 mod wire;
 
@@ -126,6 +129,7 @@ pub use reader::{
     AttestationQuery, AttestationReport, BlockReadRequest, BlockReadResponse, BlockReadSchedule,
     ChainSource, DoppelgangerEvidence, ReadFailure, SearchDepth, reader_timeout,
 };
+pub use retry::duty_backoff;
 pub use rewards::AttestationRewards;
 pub use stacks::stack_beacon_urls;
 pub use stake::{PendingDeposits, ValidatorStake};

@@ -8,6 +8,7 @@ mod identity;
 mod payload;
 mod service;
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use crate::absent_routes::{AbsentRoutes, OptionalRoute, Request};
+use crate::attempts::REPORT_LEAD;
 use crate::batch::Rejection;
 use crate::block_id::BlockId;
 use crate::check;
@@ -46,9 +48,8 @@ pub(crate) use service::{BlockOrder, PROPOSERS, is_already_known};
 pub struct BeaconNode {
     http: Arc<Http>,
     timeouts: Timeouts,
-    /// Set on a copy that serves a duty. Its requests may outlast `timeouts`, and run until this
-    /// time.
-    until: Option<Instant>,
+    /// Set on a copy that serves one request of a duty.
+    duty_request: Option<Arc<DutyRequest>>,
     /// The duty endpoints that keep failing.
     failing_routes: Arc<FailingRoutes>,
     /// The root of the last block that the node built with a builder's bid, and that builder's URL.
@@ -56,6 +57,8 @@ pub struct BeaconNode {
     builder: Arc<Mutex<Option<(Root, String)>>>,
     /// The node's chain and version, cached between health checks.
     identified: Arc<Mutex<Option<identity::IdentityReading>>>,
+    /// How many connections had been lost when the node last proved its chain.
+    confirmed_losses: Arc<AtomicU64>,
     /// The optional endpoints that the node doesn't support.
     pub(crate) absent_routes: Arc<AbsentRoutes>,
     /// How well the node serves historical states.
@@ -64,6 +67,14 @@ pub struct BeaconNode {
     pub(crate) queue_reads: Arc<QueueReads>,
     /// Caches of blocks and committees.
     pub(crate) shared_reads: Arc<SharedReads>,
+}
+
+/// What all attempts of a duty's request at one node have in common.
+#[derive(Debug)]
+struct DutyRequest {
+    deadline: Instant,
+    slot_duration: Duration,
+    refusals: AtomicU64,
 }
 
 /// Result of `node/health`.
@@ -122,10 +133,11 @@ impl BeaconNode {
         Ok(Self {
             http,
             timeouts,
-            until: None,
+            duty_request: None,
             failing_routes: Arc::default(),
             builder: Arc::default(),
             identified: Arc::default(),
+            confirmed_losses: Arc::default(),
             absent_routes: Arc::default(),
             old_states: Arc::default(),
             queue_reads: Arc::default(),
@@ -133,10 +145,26 @@ impl BeaconNode {
         })
     }
 
-    /// Returns a copy of this client whose requests may run until `until`, if that is later than
-    /// their usual timeout.
-    pub(crate) fn with_deadline(&self, until: Option<Instant>) -> Arc<Self> {
-        Arc::new(Self { until, ..self.clone() })
+    /// Returns a copy of this client for all attempts of a duty's request.
+    pub(crate) fn for_duty(&self, spec: &ChainSpec, deadline: Instant) -> Arc<Self> {
+        let slot_duration = Duration::from_millis(spec.slot_ms());
+        let request = DutyRequest { deadline, slot_duration, refusals: 0.into() };
+        Arc::new(Self { duty_request: Some(Arc::new(request)), ..self.clone() })
+    }
+
+    /// How many earlier attempts of this duty's request the node has refused. `None` outside a duty.
+    pub(crate) fn refusals(&self) -> Option<u64> {
+        Some(self.duty_request.as_ref()?.refusals.load(Ordering::Relaxed))
+    }
+
+    pub(crate) fn was_refused(&self) -> bool {
+        self.refusals().is_some_and(|refusals| refusals > 0)
+    }
+
+    pub(crate) fn remember_refusal(&self) {
+        if let Some(request) = &self.duty_request {
+            request.refusals.fetch_add(1, Ordering::Relaxed);
+        }
     }
 
     /// Returns a copy of this client that gives each query at least `timeout`.
@@ -146,9 +174,11 @@ impl BeaconNode {
     }
 
     /// Returns the timeout for a request: `usual`, or the time until the duty's deadline if that is
-    /// longer.
+    /// longer. A duty waits for at most a slot, because the connection may be dead.
     fn request_timeout(&self, usual: Duration) -> Duration {
-        self.until.map_or(usual, |until| usual.max(until.saturating_duration_since(Instant::now())))
+        let Some(request) = &self.duty_request else { return usual };
+        let time_left = request.deadline.saturating_duration_since(Instant::now());
+        usual.max(time_left.min(request.slot_duration).saturating_sub(REPORT_LEAD))
     }
 
     /// Returns the latest error of a duty endpoint that keeps failing, if there is one.
@@ -246,7 +276,7 @@ impl BeaconNode {
                 check::validators(pubkeys, records)
                     .map_err(|wrong| self.wrong_answer_error(VALIDATORS, wrong))
             });
-        self.failing_routes.record_outcome(VALIDATORS, checked)
+        self.record_duty_outcome(VALIDATORS, checked)
     }
 
     /// Sends the requests of [`Self::validators`], and decodes each entry as a `T`. Doesn't check
@@ -321,6 +351,13 @@ impl BeaconNode {
         route: &'static str,
         outcome: Result<T, BeaconError>,
     ) -> Result<T, BeaconError> {
+        // A request counts once, however often it's retried.
+        if outcome.is_err() {
+            if self.was_refused() {
+                return outcome;
+            }
+            self.remember_refusal();
+        }
         self.failing_routes.record_outcome(route, outcome)
     }
 
@@ -359,7 +396,7 @@ impl BeaconNode {
             check::attestation_data(spec, slot, data)
                 .map_err(|wrong| self.wrong_answer_error(ATTESTATION_DATA.name, wrong))
         });
-        self.failing_routes.record_outcome(ATTESTATION_DATA.name, data)
+        self.record_duty_outcome(ATTESTATION_DATA.name, data)
     }
 
     /// `POST beacon/pool/attestations` with the rules of `fork`. Returns the rejected entries. An

@@ -5,17 +5,19 @@
 //! index in the owner's list.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
+use hearth_duties::BeaconFailure;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::TaskTracker;
 use tracing::{info, warn};
 
-use crate::error::{BeaconError, Problem, short};
+use crate::error::{BeaconError, Problem, WrongAnswer, short};
 use crate::heads::{HeadDelays, HeadEvent};
 use crate::node::BeaconNode;
 use crate::status::NodeStatus;
@@ -35,8 +37,6 @@ pub struct BeaconNodes {
     pub(crate) proposals: Proposals,
     /// Each node's head slot at its last health check, and when a check first saw that head.
     heads: Mutex<BTreeMap<usize, (Slot, Instant)>>,
-    /// When [`Self::recheck`] last ran a health check.
-    rechecked: Mutex<Option<Instant>>,
 }
 
 /// Settings of the blocks that this operator proposes to its cluster.
@@ -69,8 +69,6 @@ pub enum ChainEvent {
     ProposersChanged,
 }
 
-/// While no node is usable, requests trigger at most this many health checks per slot.
-const MAX_RECHECKS_PER_SLOT: u64 = 6;
 /// Pause before an event stream is opened again.
 const RESUBSCRIBE_DELAY: Duration = Duration::from_secs(30);
 /// How often to ask again which execution clients the nodes use, once that is known. It rarely
@@ -87,7 +85,6 @@ impl BeaconNodes {
             background_submissions: TaskTracker::new(),
             proposals: Proposals { graffiti: Root::new([0; 32]), builder: false },
             heads: Mutex::default(),
-            rechecked: Mutex::default(),
         }
     }
 
@@ -112,79 +109,38 @@ impl BeaconNodes {
 
     /// Checks once whether every node is reachable, on our chain and at the head. Cancel-safe.
     pub async fn check(&self) {
-        self.check_all(Duration::ZERO, Duration::ZERO).await;
+        let check = |index| self.check_one(index, Duration::ZERO, Duration::ZERO);
+        join_all((0..self.nodes.len()).map(check)).await;
     }
 
-    /// Runs a health check on every node. A node's cached configuration is reused if it's younger
-    /// than `config_age`. Each node gets at least `min_timeout` to report its sync status.
-    async fn check_all(&self, config_age: Duration, min_timeout: Duration) {
-        join_all((0..self.nodes.len()).map(|index| self.check_one(index, config_age, min_timeout)))
-            .await;
-    }
-
-    /// The minimum timeout for the sync status while duties are running. A single node gets a whole
-    /// slot, because giving up on it gains nothing. With several nodes, the usual timeout applies,
-    /// so that one can't hold up the check of the others.
-    fn min_sync_timeout(&self) -> Duration {
-        if self.nodes.len() == 1 {
-            Duration::from_millis(self.spec.slot_ms())
-        } else {
-            Duration::ZERO
-        }
-    }
-
-    /// Runs a health check on behalf of a request that found no usable node, unless another request
-    /// has just done so.
-    pub(crate) async fn recheck(&self) {
-        let pause = Duration::from_millis(self.spec.slot_ms() / MAX_RECHECKS_PER_SLOT);
-        let is_due = {
-            let mut last = self.rechecked.lock().unwrap_or_else(PoisonError::into_inner);
-            let is_due = last.is_none_or(|last| last.elapsed() >= pause);
-            if is_due {
-                *last = Some(Instant::now());
-            }
-            is_due
-        };
-        if is_due {
-            self.check_all(Duration::ZERO, self.min_sync_timeout()).await;
-        }
-    }
-
-    /// Returns how long a duty's requests may stay open: until its `deadline`, but for at most a
-    /// slot, because the connection may be dead.
-    ///
-    /// The result is 50 ms early, so that the request times out before the duty does, and the error
-    /// can name the endpoint.
-    pub(crate) fn request_deadline(&self, deadline: Instant) -> Option<Instant> {
-        let slot = Duration::from_millis(self.spec.slot_ms());
-        deadline.min(Instant::now() + slot).checked_sub(Duration::from_millis(50))
-    }
-
-    /// Runs a health check on every node, with a pause of `every` in between. Never returns; drop
-    /// it to stop.
-    ///
-    /// Now and then, a round asks which execution client each node uses instead of checking it, so
-    /// that this costs no extra requests. That happens once per epoch while a client is unknown,
-    /// and otherwise once an hour.
+    /// Runs health checks on each node independently, with a pause of `every` in between. Never
+    /// returns; drop it to stop.
     pub async fn keep_checking(&self, every: Duration) {
+        join_all((0..self.nodes.len()).map(|index| self.keep_checking_one(index, every))).await;
+    }
+
+    /// Each request of a check gets a whole slot, because a busy node may answer duties first.
+    ///
+    /// Now and then, this asks which execution client the node uses instead of checking it, so that
+    /// this costs no extra requests. That happens once per epoch while the client is unknown, and
+    /// otherwise once an hour.
+    async fn keep_checking_one(&self, index: usize, every: Duration) {
+        let slot = Duration::from_millis(self.spec.slot_ms());
         let epoch =
             Duration::from_millis(self.spec.slot_ms().saturating_mul(self.spec.slots_per_epoch()));
         let mut next_client_read = Instant::now();
         loop {
-            sleep(every).await;
-            if Instant::now() < next_client_read {
-                self.check_all(epoch, self.min_sync_timeout()).await;
+            // No duty can use a node until it has described its chain, so that's more urgent.
+            let is_known =
+                self.nodes.get(index).is_some_and(|node| node.known_identity().is_some());
+            sleep(if is_known { every } else { every.min(slot / 6) }).await;
+            if !is_known || Instant::now() < next_client_read {
+                self.check_one(index, epoch, slot).await;
+            } else if self.read_execution_client(index).await {
+                next_client_read = Instant::now() + CLIENT_REFRESH_INTERVAL.max(epoch);
             } else {
-                let known =
-                    join_all((0..self.nodes.len()).map(|index| self.read_execution_client(index)))
-                        .await;
                 // The pause is long enough for at least one health check in between.
-                let pause = if known.contains(&false) {
-                    epoch.max(2 * every)
-                } else {
-                    CLIENT_REFRESH_INTERVAL.max(epoch)
-                };
-                next_client_read = Instant::now() + pause;
+                next_client_read = Instant::now() + epoch.max(2 * every);
             }
         }
     }
@@ -261,7 +217,7 @@ impl BeaconNodes {
             if may_have_missed_events {
                 // The proposers may have changed in the meantime. A stream also ends when its node
                 // restarts.
-                node.forget_identity();
+                node.expire_identity();
                 report(ChainEvent::ProposersChanged);
             }
         }
@@ -283,16 +239,22 @@ impl BeaconNodes {
         self.background_submissions.wait().await;
     }
 
-    /// Checks one node's chain and sync status, and updates its [`NodeStatus`].
+    /// Checks one node's chain and sync status, and updates its [`NodeStatus`]. Its cached
+    /// configuration is reused if that's younger than `config_age`, and each request gets at least
+    /// `min_timeout`.
     async fn check_one(&self, index: usize, config_age: Duration, min_timeout: Duration) {
         let Some(node) = self.nodes.get(index) else { return };
-        let started = Instant::now();
-        let syncing = async {
-            let answer = node.with_min_timeout(min_timeout).syncing().await;
-            (answer, u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX))
+        let client = node.with_min_timeout(min_timeout);
+        let losses = node.http().lost_connections();
+        let identity = tokio::select! {
+            identity = client.identity(config_age) => identity,
+            never = self.watch_sync_status(index, &client) => match never {},
         };
-        let (identity, (syncing, latency_ms)) =
-            tokio::join!(node.recent_identity(config_age), syncing);
+
+        // The sync status comes last, so that it's fresh however long the identity took.
+        let started = Instant::now();
+        let syncing = client.syncing().await;
+        let latency = started.elapsed();
 
         // Some clients report a sync distance of zero unless they're syncing, so also measure how
         // long the head has stayed the same.
@@ -301,20 +263,25 @@ impl BeaconNodes {
         };
         let slots_without_head = syncing.as_ref().map_or(0, without_head);
 
-        // After a lost connection, a different client may come up at this address, so what we know
-        // about the node is cleared below. A timeout doesn't count: it's still the same client,
-        // only busy.
+        // After a lost connection, the node may come back with other options, so what we know about
+        // its routes is cleared below. A timeout doesn't count: it's still the same client, only
+        // busy.
         let is_down =
             syncing.as_ref().is_err_and(|error| matches!(error.problem, Problem::Connection(_)));
-        let checked_status = NodeStatus::from_health_check(
+        let last_head = self.heads().get(&index).map(|(head, _)| *head).unwrap_or_default();
+        let mut checked_status = NodeStatus::from_health_check(
             node.name().clone(),
             &self.spec,
-            identity,
-            syncing,
-            latency_ms,
-        );
-        let checked_status =
-            checked_status.with_observed_problems(slots_without_head, node.failing_route());
+            node.known_identity(),
+            identity.as_ref().err(),
+            &syncing,
+            last_head,
+        )
+        .with_observed_problems(slots_without_head, node.failing_route());
+        if syncing.is_ok() {
+            checked_status.latency_ms = u64::try_from(latency.as_millis()).ok();
+            checked_status.slow = latency > node.timeouts().query;
+        }
 
         let fork = checked_status
             .head_slot
@@ -322,7 +289,6 @@ impl BeaconNodes {
         node.absent_routes
             .record_health_check(checked_status.version.as_deref(), fork.map(|fork| fork.name));
         if is_down {
-            node.forget_identity();
             node.absent_routes.clear();
             node.old_states.clear_refusals();
         }
@@ -331,7 +297,15 @@ impl BeaconNodes {
             .head_slot
             .and_then(|head| node.shared_reads.lasting_failure(&self.spec, head));
         self.update_status(index, |status| {
-            // Keep the fields that a health check doesn't measure.
+            if identity.is_ok() && checked_status.network_ok {
+                node.confirm_chain(losses);
+            }
+            if checked_status.usable() && node.unexplained_losses().is_some() {
+                checked_status.reachable = false;
+            }
+
+            // Keep the fields that this health check hasn't measured.
+            checked_status.stalled |= status.stalled && syncing.is_err();
             let NodeStatus { head_delay_ms, dissents, .. } = *status;
             let execution_client = status.execution_client.take();
             *status = NodeStatus {
@@ -344,10 +318,21 @@ impl BeaconNodes {
         });
     }
 
+    /// Keeps asking for a node's sync status while its identity is slow to arrive, because a request
+    /// for a block has no sync check of its own.
+    async fn watch_sync_status(&self, index: usize, node: &BeaconNode) -> Infallible {
+        loop {
+            sleep(Duration::from_millis(self.spec.slot_ms() / 2)).await;
+            if let Err(error) = node.check_synced().await {
+                self.record_error(index, &error);
+            }
+        }
+    }
+
     /// Records a node's head, and returns for how many slots the health checks have seen that same
     /// head. The time before the chain's first block doesn't count.
     fn slots_since_head_changed(&self, index: usize, head: Slot) -> u64 {
-        let mut heads = self.heads.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut heads = self.heads();
         let since = match heads.get(&index) {
             Some((known_head, since)) if *known_head == head && head.get() > 0 => *since,
             _ => Instant::now(),
@@ -356,39 +341,36 @@ impl BeaconNodes {
         u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX) / self.spec.slot_ms()
     }
 
-    /// Updates a node's status after a failed request.
-    ///
-    /// A timeout normally makes a node unusable, but the last usable node is only marked as slow.
-    /// The extra health checks for an unusable node wouldn't help a busy one, and the next regular
-    /// check finds out whether it's offline.
-    pub(crate) fn record_error(&self, index: usize, error: &BeaconError) {
-        let has_usable_fallback = self
-            .statuses
-            .borrow()
-            .iter()
-            .enumerate()
-            .any(|(other, status)| other != index && status.usable());
-        let is_timeout = matches!(error.problem, Problem::Timeout { .. });
-        let is_only_slow = is_timeout && !has_usable_fallback;
-
-        self.update_status(index, |status| {
-            status.last_error = Some(error.to_string());
-            status.slow |= is_only_slow;
-            status.reachable &= is_only_slow || !error.problem.is_unreachable();
-            status.synced &=
-                !matches!(error.problem, Problem::Syncing { .. } | Problem::Optimistic);
-        });
+    fn heads(&self) -> MutexGuard<'_, BTreeMap<usize, (Slot, Instant)>> {
+        self.heads.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Marks a node as slow, because another node responded while it didn't.
-    pub(crate) fn mark_slow(&self, index: usize) {
+    /// Updates a node's status after a failed request, and returns the failure to report.
+    pub(crate) fn record_error(&self, index: usize, error: &BeaconError) -> BeaconFailure {
         self.update_status(index, |status| {
-            status.slow = true;
-            // Keep an existing error, which is more precise than this message.
-            status
-                .last_error
-                .get_or_insert_with(|| format!("{}: is slower than the others", status.url));
+            status.last_error = Some(error.to_string());
+            match error.problem {
+                Problem::Timeout { .. } => status.slow = true,
+                Problem::Connection(_) => status.reachable = false,
+                Problem::Syncing { .. } | Problem::Optimistic => status.synced = false,
+                Problem::Wrong(WrongAnswer::Genesis) => status.network_ok = false,
+                _ => {}
+            }
         });
+        error.into()
+    }
+
+    /// Marks nodes as slow, because another node responded while they didn't.
+    pub(crate) fn mark_slow(&self, nodes: impl IntoIterator<Item = usize>) {
+        for index in nodes {
+            self.update_status(index, |status| {
+                status.slow = true;
+                // Keep an existing error, which is more precise than this message.
+                status
+                    .last_error
+                    .get_or_insert_with(|| format!("{}: is slower than the others", status.url));
+            });
+        }
     }
 
     /// Applies `change` to a node's status, logs important transitions, and notifies subscribers if

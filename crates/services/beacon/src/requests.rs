@@ -6,22 +6,18 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{Either, join_all, select};
+use futures::future::{Either, select};
 use futures::stream::{FuturesUnordered, StreamExt as _};
-use hearth_duties::{
-    Announcement, BeaconFailure, BeaconRequest, BeaconResponse, RequestWithDeadline,
-};
+use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse, RequestWithDeadline};
 use hearth_types::{BuilderPreferences, Proposal, SignatureBytes, Slot, UnixMillis};
-use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use crate::absent_routes::OptionalRoute;
+use crate::attempts::Limits;
 use crate::block_id::BlockId;
-use crate::fallback::{FALLBACK_DELAY, RequestErrors};
+use crate::fallback::FALLBACK_DELAY;
 use crate::node::{BeaconNode, BlockOrder, DUTIES};
 use crate::nodes::{BeaconNodes, Proposals};
-use crate::status::ranked;
 use crate::wire::BlockHeader;
 
 /// The `builder_boost_factor` that picks whichever payload pays more, the builder's or the node's.
@@ -168,7 +164,8 @@ impl BeaconNodes {
             }
             BeaconRequest::HeadRoot { slot } => {
                 let ask = |node: Arc<BeaconNode>| async move { node.head_root().await };
-                let root = self.ask_about_head(deadline, FALLBACK_DELAY, slot, ask).await;
+                let root =
+                    self.ask_about_head(Limits::until(deadline), FALLBACK_DELAY, slot, ask).await;
                 BeaconResponse::HeadRoot { slot, root }
             }
         }
@@ -184,9 +181,15 @@ impl BeaconNodes {
         builders: Option<(Duration, Vec<BuilderPreferences>)>,
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let Proposals { graffiti, builder } = self.proposals;
-        let request_block = |builder_boost, builders, fallback_delay| {
+        let patience = self.nodes.first().map(|node| node.timeouts().submit);
+        let request_block = async |builder_boost, builders, fallback_delay, last_retry| {
             let order = BlockOrder { slot, randao_reveal, graffiti, builder_boost, builders };
-            self.produce_until(deadline, fallback_delay, order)
+            let ask = |node: Arc<BeaconNode>| {
+                let order = order.clone();
+                async move { node.produce_block(&self.spec, order).await }
+            };
+            let limits = Limits { deadline, last_retry, patience };
+            self.ask_about_head(limits, fallback_delay, slot, ask).await
         };
 
         match builders {
@@ -195,113 +198,14 @@ impl BeaconNodes {
             // relays, and its local block would be used. For the local block, ask all nodes at
             // once, because most nodes wait for their relays even then.
             Some((time, builders)) if builder => {
-                let builder_block = request_block(BEST_PAYLOAD_BOOST, builders, time);
-                let local_block = request_block(LOCAL_PAYLOAD_BOOST, Vec::new(), Duration::ZERO);
+                let last_retry = Some(Instant::now() + time / 2);
+                let builder_block = request_block(BEST_PAYLOAD_BOOST, builders, time, last_retry);
+                let local_block =
+                    request_block(LOCAL_PAYLOAD_BOOST, Vec::new(), Duration::ZERO, None);
                 builder_block_or_local(builder_block, local_block, time).await
             }
-            _ => request_block(LOCAL_PAYLOAD_BOOST, Vec::new(), FALLBACK_DELAY).await,
+            _ => request_block(LOCAL_PAYLOAD_BOOST, Vec::new(), FALLBACK_DELAY, None).await,
         }
-    }
-
-    /// Keeps requesting a block until a node has produced one. A request that takes longer than
-    /// usual counts as failed, so that it doesn't hold up the other nodes. It keeps running and can
-    /// still win, because its node may be waiting for MEV relays.
-    async fn produce_until(
-        &self,
-        deadline: Instant,
-        fallback_delay: Duration,
-        order: BlockOrder,
-    ) -> Result<Arc<Proposal>, BeaconFailure> {
-        // Requests that are still running are canceled when this function returns.
-        let ended = CancellationToken::new();
-        let _cancel_on_return = ended.clone().drop_guard();
-
-        let (block_sender, mut blocks) = mpsc::channel(1);
-        let ask = |node: Arc<BeaconNode>| {
-            let within = node.timeouts().submit;
-            let producer = Arc::clone(&node);
-            let spec = self.spec.clone();
-            let block_sender = block_sender.clone();
-            let order = order.clone();
-            let request = tokio::spawn(ended.clone().run_until_cancelled_owned(async move {
-                let answer = producer.produce_block(&spec, order).await;
-                if let Ok(block) = &answer {
-                    // Only the first block counts.
-                    let _is_first = block_sender.try_send(Arc::clone(block));
-                }
-                answer
-            }));
-            async move {
-                let in_time = timeout(within, request).await.ok().and_then(Result::ok).flatten();
-                in_time.unwrap_or_else(|| Err(node.produce_timeout_error(within)))
-            }
-        };
-
-        let outcome = tokio::select! {
-            outcome = self.ask_about_head(deadline, fallback_delay, order.slot, ask) => outcome,
-            Some(block) = blocks.recv() => Ok(block),
-        };
-
-        // Drop our sender, so that the channel closes when the last request ends.
-        drop(block_sender);
-        match outcome {
-            // A late request may still deliver its block before the deadline.
-            Err(failure) => timeout_at(deadline, blocks.recv()).await.ok().flatten().ok_or(failure),
-            block => block,
-        }
-    }
-
-    /// Sends an announcement, such as a subscription or a fee recipient, to every usable node.
-    ///
-    /// Errors: no node accepted it.
-    async fn announce(
-        &self,
-        deadline: Instant,
-        announcement: &Announcement,
-        is_gloas: bool,
-    ) -> Result<(), BeaconFailure> {
-        if matches!(announcement, Announcement::Registrations(_)) && !self.proposals.builder {
-            return Ok(());
-        }
-        if let Announcement::Preferences(signed) = announcement {
-            return self.repeat_preferences(deadline, signed).await;
-        }
-
-        let announce_to = |node: Arc<BeaconNode>| async move {
-            match announcement {
-                Announcement::Attesters(attesters) => node.subscribe_committees(attesters).await,
-                Announcement::SyncMembers { until, members } => {
-                    node.subscribe_members(*until, members).await
-                }
-                // From Gloas on each proposal has its own preferences, and nodes may lack this
-                // route.
-                Announcement::FeeRecipients(paid) if is_gloas => {
-                    let route = OptionalRoute::FeeRecipientsFromGloas;
-                    node.if_present(route, Box::pin(node.prepare_proposers(paid))).await.map(|_| ())
-                }
-                Announcement::FeeRecipients(paid) => node.prepare_proposers(paid).await,
-                Announcement::Preferences(_) => Ok(()), // Handled above.
-                Announcement::Builders(builders) => node.submit_builder_preferences(builders).await,
-                Announcement::Registrations(registrations) => {
-                    node.register_proposers(registrations).await
-                }
-            }
-        };
-        let usable = ranked(&self.statuses.borrow(), None);
-        let until = self.request_deadline(deadline);
-        let nodes = usable
-            .into_iter()
-            .filter_map(|index| Some(self.nodes.get(index)?.with_deadline(until)));
-        let outcomes = join_all(nodes.map(announce_to)).await;
-
-        let mut errors = RequestErrors::default();
-        for answer in &outcomes {
-            match answer {
-                Ok(()) => return Ok(()),
-                Err(error) => errors.add(error),
-            }
-        }
-        Err(self.explain_with_statuses(errors, None).into_failure())
     }
 
     /// Returns a block's header from the first healthy node that answers. `None` if there is no
@@ -347,7 +251,7 @@ async fn collect_successes<K: Ord, V>(
 /// Returns the builder's block if it arrives within `time`, and otherwise the local block.
 ///
 /// The local block is requested after half of `time`, so that it's ready when needed, or as soon as
-/// the builder's request fails. If neither block has arrived within `time`, the first to arrive
+/// the builder's request has failed for good. If neither block has arrived within `time`, the first to arrive
 /// wins.
 async fn builder_block_or_local<T, E>(
     builder_block: impl Future<Output = Result<T, E>>,

@@ -2,18 +2,27 @@
 
 use std::time::Duration;
 
-use hearth_types::{Backoff, Jitter};
+use hearth_types::{Backoff, ChainSpec, Jitter};
 
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(12);
+const GROWTH: f64 = 1.6;
+const JITTER: Jitter = Jitter::All(0.1);
 
 /// Returns a function that gives the delay before each successive retry: 250 ms, then 1.6 times the
 /// previous delay, up to 12 s. Each delay varies randomly by ±10%.
 ///
 /// Source: obol-duties.md 4.1.
 pub(crate) fn retry_delays() -> impl FnMut() -> Duration {
-    let mut backoff = Backoff::new(FIRST_RETRY_DELAY, 1.6, MAX_RETRY_DELAY, Jitter::All(0.1));
+    let mut backoff = Backoff::new(FIRST_RETRY_DELAY, GROWTH, MAX_RETRY_DELAY, JITTER);
     move || backoff.failed(rand::random()).min(MAX_RETRY_DELAY)
+}
+
+/// The pauses between the attempts of a duty's request at one beacon node. They are those of
+/// `retry_delays` on mainnet, and scale with the slot, which therefore has at most eight attempts.
+pub const fn duty_backoff(spec: &ChainSpec) -> Backoff {
+    let first = Duration::from_millis(spec.slot_ms().div_ceil(48));
+    Backoff::new(first, GROWTH, Duration::from_millis(spec.slot_ms()), JITTER)
 }
 
 #[cfg(test)]

@@ -179,7 +179,13 @@ impl BeaconNodes {
     /// Returns every node with its status, in the owner's order. This is for callers that ask each
     /// node separately, for example because all of them must agree.
     pub fn nodes_with_status(&self) -> Vec<(Arc<BeaconNode>, NodeStatus)> {
-        self.nodes.iter().cloned().zip(self.statuses.borrow().iter().cloned()).collect()
+        let statuses = self.statuses.borrow().clone();
+        let mut all: Vec<_> = self.nodes.iter().cloned().zip(statuses).collect();
+        for (node, status) in &mut all {
+            // These callers don't check whether another client has taken the port during an outage.
+            status.network_ok &= status.usable() || node.unexplained_losses().is_none();
+        }
+        all
     }
 
     /// The chain of the nodes.

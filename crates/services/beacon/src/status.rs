@@ -1,9 +1,9 @@
 //! The health of each beacon node, which decides the order in which they're asked, and is shown to
 //! the owner.
 //!
-//! A node is *usable* if it's reachable, synced and on our chain. Usable nodes fall into two tiers:
-//! the *healthy* ones, which are asked first, and the *second choice*. A node is identified by its
-//! index in the owner's list.
+//! A node is *usable* if it was last seen to be reachable, synced and on our chain. The others are
+//! asked last, and `verify` decides whether their responses count. A node is identified by its index
+//! in the owner's list.
 
 use hearth_duties::STALLED_SLOTS;
 use hearth_model::beacons::UnexpectedResponse;
@@ -23,12 +23,13 @@ pub struct NodeStatus {
     pub version: Option<String>,
     /// Name of its execution client, if it reports one.
     pub execution_client: Option<String>,
-    /// Whether the node responds to requests.
+    /// Whether the node responds to requests. After a lost connection, it has to show its chain
+    /// again.
     pub reachable: bool,
     /// Whether it follows the head of the chain, neither syncing nor optimistic.
     pub synced: bool,
-    /// Whether the last health check found the node on our chain. If not, `last_error` says whether
-    /// it's on another chain or didn't respond.
+    /// Whether the node was on our chain when it last described its own. If not, `last_error` says
+    /// whether it's on another chain or has never responded.
     pub network_ok: bool,
     /// First epoch from which its forks differ from ours. The node is not used from there on.
     pub agrees_until: Epoch,
@@ -95,68 +96,66 @@ impl NodeStatus {
     }
 
     /// Builds a status from the results of a health check. `ours` is the chain that Hearth is on.
+    /// `identity` and `last_head` are the latest that the node has reported, even in an earlier check.
     pub(crate) fn from_health_check(
         url: RedactedUrl,
         ours: &ChainSpec,
-        identity: Result<Identity, BeaconError>,
-        syncing: Result<Syncing, BeaconError>,
-        latency_ms: u64,
+        identity: Option<Identity>,
+        identity_error: Option<&BeaconError>,
+        syncing: &Result<Syncing, BeaconError>,
+        last_head: Slot,
     ) -> Self {
-        let is_unreachable = |error: &BeaconError| error.problem.is_unreachable();
         let mut seen = Self::unknown(url.clone());
-        seen.reachable = !identity.as_ref().is_err_and(is_unreachable)
-            && !syncing.as_ref().is_err_and(is_unreachable);
-        seen.unexpected = match (&syncing, &identity) {
+        seen.reachable = !syncing.as_ref().is_err_and(|error| error.problem.is_unreachable());
+        seen.last_error = identity_error.or(syncing.as_ref().err()).map(ToString::to_string);
+        seen.unexpected = match syncing {
             // Some clients serve little else while they're syncing, so their errors don't point to
             // a wrong address.
-            (Ok(syncing), _) if syncing.is_syncing => None,
-            (Err(error), _) | (_, Err(error)) => error.unexpected(),
-            _ => None,
+            Ok(syncing) if syncing.is_syncing => None,
+            Ok(_) => identity_error.and_then(BeaconError::unexpected),
+            Err(error) => error.unexpected(),
         };
-
-        match syncing {
-            Ok(syncing) => {
-                seen.synced = !syncing.is_syncing && !syncing.is_optimistic;
-                seen.execution_online = !syncing.el_offline;
-                seen.head_slot = Some(syncing.head_slot);
-                seen.latency_ms = Some(latency_ms);
-                if !seen.synced {
-                    seen.last_error = Some(format!("{url}: isn't following the head of the chain"));
-                }
-            }
-            Err(error) => seen.last_error = Some(error.to_string()),
+        if let Ok(syncing) = syncing {
+            seen.record_sync(syncing);
         }
 
-        match identity {
-            Ok(Identity { spec, version }) => {
-                seen.version = version;
-                seen.unknown_from = spec.forks.horizon();
-                seen.forks = Some(spec.forks.clone());
+        if let Some(Identity { spec, version }) = identity {
+            seen.version = version;
+            seen.unknown_from = spec.forks.horizon();
+            seen.forks = Some(spec.forks.clone());
 
-                // The chains are compared twice. A disagreement about any fork, even a future one,
-                // is reported to the owner.
-                if let Err(difference) = agree_until(ours, &spec, Epoch::FAR_FUTURE) {
-                    seen.last_error.get_or_insert_with(|| {
-                        format!("{url}: has another schedule: {difference}")
-                    });
+            // The chains are compared twice. A disagreement about any fork, even a future one,
+            // is reported to the owner.
+            if let Err(difference) = agree_until(ours, &spec, Epoch::FAR_FUTURE) {
+                seen.last_error
+                    .get_or_insert_with(|| format!("{url}: has another schedule: {difference}"));
+            }
+
+            // But it only puts the node on another network if that fork has begun.
+            let head_epoch = ours.epoch_of(seen.head_slot.unwrap_or(last_head));
+            match agree_until(ours, &spec, head_epoch) {
+                Ok(epoch) => {
+                    seen.network_ok = true;
+                    seen.agrees_until = epoch;
                 }
-
-                // But it only puts the node on another network if that fork has begun.
-                let head_epoch = ours.epoch_of(seen.head_slot.unwrap_or_default());
-                match agree_until(ours, &spec, head_epoch) {
-                    Ok(epoch) => {
-                        seen.network_ok = true;
-                        seen.agrees_until = epoch;
-                    }
-                    Err(difference) => {
-                        seen.last_error =
-                            Some(format!("{url}: is on another network: {difference}"));
-                    }
+                Err(difference) => {
+                    seen.last_error = Some(format!("{url}: is on another network: {difference}"));
                 }
             }
-            Err(error) => seen.last_error = Some(error.to_string()),
         }
         seen
+    }
+
+    /// Takes over the sync status that the node has reported.
+    pub(crate) fn record_sync(&mut self, syncing: &Syncing) {
+        self.synced = !syncing.is_syncing && !syncing.is_optimistic;
+        self.execution_online = !syncing.el_offline;
+        self.head_slot = Some(syncing.head_slot);
+        if !self.synced {
+            let url = &self.url;
+            self.last_error
+                .get_or_insert_with(|| format!("{url}: isn't following the head of the chain"));
+        }
     }
 
     /// Adds the problems that we have observed, but that the node doesn't report itself. `slots` is
@@ -173,7 +172,7 @@ impl NodeStatus {
         Self { stalled, refusing, last_error: self.last_error.or(stall).or(failure), ..self }
     }
 
-    /// Whether its responses may be used.
+    /// Whether its responses may be used without another check.
     pub fn usable(&self) -> bool {
         self.reachable && self.synced && self.network_ok
     }
@@ -211,7 +210,7 @@ impl NodeStatus {
 /// needed, because nodes are checked a few seconds apart.
 const MAX_SLOTS_BEHIND: u64 = 3;
 
-/// Nodes whose responses about `epoch` may be used, best first.
+/// The nodes that are usable for `epoch`, best first.
 pub(crate) fn ranked(statuses: &[NodeStatus], epoch: Option<Epoch>) -> Vec<usize> {
     dissenters_last(statuses, nodes_by_tier(statuses, epoch))
 }
@@ -222,27 +221,27 @@ pub(crate) fn ranked(statuses: &[NodeStatus], epoch: Option<Epoch>) -> Vec<usize
 /// node can stay a few blocks behind for a long time. A single node that is ahead of several others
 /// isn't preferred, because it may be following a block that they reject.
 pub(crate) fn ranked_by_head(statuses: &[NodeStatus], epoch: Epoch, slot: Slot) -> Vec<usize> {
-    let [mut healthy, others] = nodes_by_tier(statuses, Some(epoch));
+    let [mut healthy, slow, lagging] = nodes_by_tier(statuses, Some(epoch));
     let head = |index: &usize| statuses.get(*index).and_then(|status| status.head_in(slot));
     let mut heads: Vec<Slot> = healthy.iter().filter_map(head).collect();
     heads.sort_unstable();
     let median_head = heads.get(heads.len() / 2).copied();
     healthy.sort_by_key(|index| head(index) < median_head);
-    dissenters_last(statuses, [healthy, others])
+    dissenters_last(statuses, [healthy, slow, lagging])
 }
 
-/// Joins the two tiers, and moves the nodes that disagreed with the majority's checkpoints to the
+/// Joins the tiers, and moves the nodes that disagreed with the majority's checkpoints to the
 /// end.
-fn dissenters_last(statuses: &[NodeStatus], choices: [Vec<usize>; 2]) -> Vec<usize> {
-    let mut usable = choices.concat();
+fn dissenters_last(statuses: &[NodeStatus], tiers: [Vec<usize>; 3]) -> Vec<usize> {
+    let mut usable = tiers.concat();
     usable.sort_by_key(|index| statuses.get(*index).is_some_and(|status| status.dissents));
     usable
 }
 
-/// Splits the nodes whose responses about `epoch` may be used into two tiers, each in the owner's
-/// order. The first has the healthy nodes. The second has those that are slow or stalled, have no
-/// execution client, or are well behind the median head.
-pub(crate) fn nodes_by_tier(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [Vec<usize>; 2] {
+/// Splits the nodes that are usable for `epoch` into three tiers, each in the owner's order: the
+/// *healthy* ones, the slow ones, and those that lag. A node lags if it's stalled, has no execution
+/// client, or is well behind the median head.
+pub(crate) fn nodes_by_tier(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [Vec<usize>; 3] {
     let usable = |status: &NodeStatus| status.usable() && status.shares_chain_at(epoch);
 
     // With the median, one of three nodes that claims to be far ahead can't demote the others.
@@ -254,8 +253,9 @@ pub(crate) fn nodes_by_tier(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [V
     heads.sort_unstable();
     let median_head = heads.get(heads.len() / 2);
 
-    let mut first = Vec::new();
-    let mut second = Vec::new();
+    let mut healthy = Vec::new();
+    let mut slow = Vec::new();
+    let mut lagging = Vec::new();
     for (index, status) in statuses.iter().enumerate() {
         if !usable(status) {
             continue;
@@ -265,13 +265,15 @@ pub(crate) fn nodes_by_tier(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [V
             (Some(head), Some(median)) => head.saturating_add(MAX_SLOTS_BEHIND) < *median,
             _ => false,
         };
-        if is_behind || status.slow || status.stalled || !status.execution_online {
-            second.push(index);
+        if is_behind || status.stalled || !status.execution_online {
+            lagging.push(index);
+        } else if status.slow {
+            slow.push(index);
         } else {
-            first.push(index);
+            healthy.push(index);
         }
     }
-    [first, second]
+    [healthy, slow, lagging]
 }
 
 #[cfg(test)]

@@ -1,22 +1,29 @@
 //! Submits signed duties to all beacon nodes at once, and retries until each message has been
-//! accepted by at least one of them, every failure is permanent, or the deadline has passed.
+//! accepted by at least one of them, or the deadline has passed.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_duties::{BeaconFailure, SignedDuty};
-use hearth_types::{Epoch, ForkName, ProposerPreferences, SignedObject, Slot, UnixMillis};
-use tokio::sync::mpsc;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
-use tokio_util::sync::CancellationToken;
+use hearth_types::{Epoch, ForkName, Slot, UnixMillis};
+use tokio::time::Instant;
 
-use crate::batch::{PendingEntries, Rejection};
-use crate::error::BeaconError;
-use crate::fallback::RequestErrors;
+use crate::attempts::{Attempts, Limits};
+use crate::batch::Rejection;
+use crate::error::{BeaconError, short};
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
-use crate::retry::retry_delays;
-use crate::submit_payload::PayloadSchedule;
+
+/// How a signed duty is submitted.
+#[derive(Clone, Copy)]
+struct Submission {
+    limits: Limits,
+    epoch: Epoch,
+    /// Whether a rejected message can't become valid by the deadline. That only applies to exits,
+    /// where someone may be waiting for the reason.
+    is_rejection_final: bool,
+}
 
 impl BeaconNodes {
     /// Submits a signed duty; see [`Self::submit_until`].
@@ -27,12 +34,15 @@ impl BeaconNodes {
         slot: Slot,
         finished: SignedDuty,
     ) -> Result<(), BeaconFailure> {
-        let epoch = Some(self.spec.epoch_of(slot));
-        let scheduled = self.spec.forks.at(self.spec.epoch_of(slot));
+        let epoch = self.spec.epoch_of(slot);
+        let is_exit = matches!(finished, SignedDuty::Exits(_));
+        let mut submission =
+            Submission { limits: Limits::until(deadline), epoch, is_rejection_final: is_exit };
+        let scheduled = self.spec.forks.at(epoch);
         let fork = scheduled.map_err(|error| BeaconFailure::Refused(error.to_string()))?.name;
 
         // Exits are exempt: they have the same format in every fork, and may name an old epoch.
-        if fork < ForkName::Electra && !matches!(finished, SignedDuty::Exits(_)) {
+        if fork < ForkName::Electra && !is_exit {
             let reason = format!(
                 "duties in {} have a different format; Electra is the first fork supported",
                 fork.as_str()
@@ -42,232 +52,152 @@ impl BeaconNodes {
 
         match finished {
             SignedDuty::Attestations(all) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_attestations(fork, &batch).await
                 };
-                self.submit_until(deadline, epoch, all, submit).await
+                self.submit_until(submission, all, submit).await
             }
             SignedDuty::Block(proposal, signature) => {
-                let send = |node: Arc<BeaconNode>| {
+                submission.limits.patience =
+                    self.nodes.first().map(|node| node.publish_response_time(&proposal));
+                let submit = |node: Arc<BeaconNode>, _| {
                     let proposal = Arc::clone(&proposal);
-                    async move { node.publish_block(&proposal, &signature).await }
+                    async move { node.publish_block(&proposal, &signature).await.map(|()| Vec::new()) }
                 };
-                let within = |node: &BeaconNode| node.publish_response_time(&proposal);
-                self.broadcast_until(deadline, epoch, within, send).await
+                self.submit_until(submission, vec![()], submit).await
             }
             SignedDuty::Payload(proposal, signature) => {
-                let schedule = PayloadSchedule::new(&self.spec, slot, now, deadline);
-                let submit = |node: Arc<BeaconNode>, _: Arc<[()]>| {
+                let wait = self.spec.publish_payload_by(slot).millis_since(now);
+                let wait = Duration::from_millis(wait).min(deadline.duration_since(Instant::now()));
+                let send_by = Instant::now() + wait;
+                let submit = |node: Arc<BeaconNode>, _| {
                     let proposal = Arc::clone(&proposal);
                     async move {
-                        node.publish_payload(&proposal, &signature, schedule).await?;
+                        node.publish_payload(&proposal, &signature, send_by).await?;
                         Ok(Vec::new())
                     }
                 };
-                self.submit_until(deadline, epoch, vec![()], submit).await
+                self.submit_until(submission, vec![()], submit).await
             }
             SignedDuty::PayloadAttestations(all) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_payload_votes(&batch).await
                 };
-                self.submit_until(deadline, epoch, all, submit).await
+                self.submit_until(submission, all, submit).await
             }
-            SignedDuty::Preferences(signed) => self.submit_preferences(deadline, signed).await,
+            SignedDuty::Preferences(signed) => {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
+                    node.submit_preferences(&batch).await
+                };
+                self.submit_until(submission, vec![signed], submit).await
+            }
             SignedDuty::Aggregates(all) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_aggregates(fork, &batch).await
                 };
-                self.submit_until(deadline, epoch, all, submit).await
+                self.submit_until(submission, all, submit).await
             }
             SignedDuty::SyncMessages(all) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_sync_votes(&batch).await
                 };
-                self.submit_until(deadline, epoch, all, submit).await
+                self.submit_until(submission, all, submit).await
             }
             SignedDuty::Contributions(all) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_contributions(&batch).await
                 };
-                self.submit_until(deadline, epoch, all, submit).await
+                self.submit_until(submission, all, submit).await
             }
             SignedDuty::Exits(all) => {
-                let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
+                let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_exits(&batch).await
                 };
-                self.submit_until(deadline, epoch, all, submit).await
+                self.submit_until(submission, all, submit).await
             }
         }
     }
 
-    /// Submits proposer preferences; see [`Self::submit_until`].
-    pub(crate) async fn submit_preferences(
+    /// Sends data to a node on our chain, even one that is syncing or has failed. The request keeps
+    /// running if the future is dropped, because a faster node may have no peers to broadcast to.
+    pub(crate) fn send_in_background<T: Send + 'static>(
         &self,
-        deadline: Instant,
-        signed: SignedObject<ProposerPreferences>,
-    ) -> Result<(), BeaconFailure> {
-        let epoch = Some(self.spec.epoch_of(signed.message.proposal_slot));
-        let submit = |node: Arc<BeaconNode>, batch: Arc<[_]>| async move {
-            node.submit_preferences(&batch).await
-        };
-        self.submit_until(deadline, epoch, vec![signed], submit).await
-    }
-
-    /// Publishes a block, and succeeds once any node has accepted it. `within` gives the time that
-    /// each node has to respond. A node that takes longer gets another request, while its first one
-    /// keeps running.
-    async fn broadcast_until<Answer>(
-        &self,
-        deadline: Instant,
+        index: usize,
         epoch: Option<Epoch>,
-        within: impl Fn(&BeaconNode) -> Duration,
-        send: impl Fn(Arc<BeaconNode>) -> Answer,
-    ) -> Result<(), BeaconFailure>
-    where
-        Answer: Future<Output = Result<(), BeaconError>> + Send + 'static,
-    {
-        // Fires when any request succeeds, even one that was already counted as late.
-        let accepted = CancellationToken::new();
-        let submit = |node: Arc<BeaconNode>, _: Arc<[()]>| {
-            let within = within(&node);
-            let accepted = accepted.clone();
-            let request = send(Arc::clone(&node));
-            let request = self.background_submissions.spawn(async move {
-                let answer = request.await;
-                if answer.is_ok() {
-                    accepted.cancel();
-                }
-                answer
-            });
-            async move {
-                let in_time = timeout(within, request).await.ok().and_then(Result::ok);
-                in_time
-                    .unwrap_or_else(|| Err(node.publish_timeout_error(within)))
-                    .map(|()| Vec::new())
+        request: impl Future<Output = Result<T, BeaconError>> + Send + 'static,
+    ) -> impl Future<Output = Result<T, BeaconFailure>> {
+        // A shutdown doesn't wait for a node that is known not to respond.
+        let is_reachable = self.statuses.borrow().get(index).is_some_and(|status| status.reachable);
+        let task = self.check_chain(index, epoch).map(|()| {
+            if is_reachable {
+                self.background_submissions.spawn(request)
+            } else {
+                tokio::spawn(request)
             }
-        };
-
-        // The data is submitted as a batch with one placeholder entry, to reuse the retry loop.
-        tokio::select! {
-            outcome = self.submit_until(deadline, epoch, vec![()], submit) => outcome,
-            () = accepted.cancelled() => Ok(()),
+        });
+        async move {
+            let answer =
+                task?.await.map_err(|error| BeaconFailure::Unreachable(error.to_string()))?;
+            answer.map_err(|error| self.record_error(index, &error))
         }
     }
 
-    /// Submits `entries` to all nodes on our chain at once. Retries until each entry has been
-    /// accepted by some node, every failure is permanent, or the deadline has passed.
+    /// Submits `entries` to all nodes at once. A retry only has the entries that no node has
+    /// accepted yet.
     async fn submit_until<T, Answer>(
         &self,
-        deadline: Instant,
-        epoch: Option<Epoch>,
-        mut entries: Vec<T>,
-        submit: impl Fn(Arc<BeaconNode>, Arc<[T]>) -> Answer,
+        submission: Submission,
+        entries: Vec<T>,
+        submit: impl Fn(Arc<BeaconNode>, Vec<T>) -> Answer,
     ) -> Result<(), BeaconFailure>
     where
         T: Clone,
         Answer: Future<Output = Result<Vec<Rejection>, BeaconError>> + Send + 'static,
     {
-        let submit = |node: Arc<BeaconNode>, batch| {
-            submit(node.with_deadline(self.request_deadline(deadline)), batch)
+        let Submission { limits, epoch, is_rejection_final } = submission;
+        let unaccepted = Mutex::new(BTreeSet::from_iter(0..entries.len()));
+        let unaccepted = || unaccepted.lock().unwrap_or_else(PoisonError::into_inner);
+
+        // An attempt only succeeds with a failure inside if that failure is final.
+        let attempt = |index, node: Arc<BeaconNode>| {
+            let positions = Vec::from_iter(unaccepted().iter().copied());
+            let batch = positions.iter().filter_map(|at| entries.get(*at)).cloned().collect();
+            let name = node.name().clone();
+            let request = self.send_in_background(index, Some(epoch), submit(node, batch));
+            async move {
+                let rejections = request.await?;
+                let rejected: BTreeSet<_> =
+                    rejections.iter().filter_map(|it| positions.get(it.index)).collect();
+                unaccepted().retain(|at| rejected.contains(at));
+                let Some(first) = rejections.first() else { return Ok(Ok(())) };
+                let refusal = BeaconFailure::Refused(format!(
+                    "{name}: {} of the signed messages not accepted: {}",
+                    rejected.len(),
+                    short(&first.message)
+                ));
+                if is_rejection_final { Ok(Err(refusal)) } else { Err(refusal) }
+            }
         };
 
-        let mut last_errors = RequestErrors::default();
-        // Resolves to whether every entry was accepted.
-        let attempts = async {
-            let mut next_delay = retry_delays();
-            while !entries.is_empty() {
-                let batch: Arc<[T]> = entries.as_slice().into();
-                let (pending, errors) = self.submit(epoch, batch, &submit).await;
+        let all = 0..self.nodes.len();
+        let mut attempts = Attempts::new(self, limits, attempt);
+        if !entries.is_empty() {
+            attempts.start(all.clone());
+        }
 
-                // Only the entries that no node has accepted are sent again.
-                let mut index = 0..;
-                entries.retain(|_| index.next().is_some_and(|index| pending.contains(index)));
-
-                last_errors = errors;
-                last_errors.messages.extend(pending.describe());
-                last_errors.temporary |= pending.is_temporary();
-                last_errors.refused |= pending.describe().is_some();
-
-                if entries.is_empty() {
-                    break;
-                }
-                if !last_errors.temporary {
-                    return false;
-                }
-                sleep(next_delay()).await;
+        let mut final_refusal = None;
+        while !unaccepted().is_empty() {
+            if all.clone().all(|index| attempts.ended(index) > 0)
+                && let Some(refusal) = final_refusal
+            {
+                return Err(refusal);
             }
-            true
-        };
-
-        match timeout_at(deadline, attempts).await {
-            Ok(true) => Ok(()),
-            Ok(false) => Err(last_errors.into_failure()),
-            Err(_) => Err(last_errors.into_unreachable()),
-        }
-    }
-
-    /// Submits one batch to all nodes of our chain. Waits until all entries were accepted or all
-    /// nodes have answered.
-    ///
-    /// The requests to slower nodes keep running after this returns, because the fastest node may
-    /// have no peers to broadcast to.
-    async fn submit<T, Answer>(
-        &self,
-        epoch: Option<Epoch>,
-        batch: Arc<[T]>,
-        submit: impl Fn(Arc<BeaconNode>, Arc<[T]>) -> Answer,
-    ) -> (PendingEntries, RequestErrors)
-    where
-        Answer: Future<Output = Result<Vec<Rejection>, BeaconError>> + Send + 'static,
-    {
-        let on_our_chain = || -> Vec<usize> {
-            let statuses = self.statuses.borrow();
-            let shares =
-                statuses.iter().enumerate().filter(|(_, status)| status.shares_chain_at(epoch));
-            shares.map(|(index, _)| index).collect()
-        };
-        let mut targets = on_our_chain();
-        if targets.is_empty() {
-            self.recheck().await;
-            targets = on_our_chain();
-        }
-
-        let (answers, mut incoming) =
-            mpsc::channel::<(usize, Result<Vec<Rejection>, BeaconError>)>(self.nodes.len().max(1));
-        for index in targets {
-            let Some(node) = self.nodes.get(index).cloned() else { continue };
-            let answer = submit(node, Arc::clone(&batch));
-            let answers = answers.clone();
-            self.background_submissions.spawn(async move {
-                let answer = answer.await;
-                // The receiver is gone once other nodes have accepted the batch.
-                let _ = answers.send((index, answer)).await;
-            });
-        }
-        drop(answers);
-
-        let mut pending = PendingEntries::all(batch.len());
-        let mut errors = RequestErrors::default();
-        while let Some((index, answer)) = incoming.recv().await {
-            match answer {
-                Ok(rejections) => pending.remove_accepted(&rejections),
-                Err(error) => {
-                    self.record_error(index, &error);
-                    errors.add(&error);
-                }
-            }
-            if pending.is_empty() {
-                break;
+            match attempts.next().await {
+                Some((_, Some(Err(refusal)))) => final_refusal = Some(refusal),
+                Some(_) => {}
+                None => return Err(final_refusal.unwrap_or_else(|| attempts.into_failure())),
             }
         }
-
-        // If nothing explains the entries that are left, report the status of each node instead.
-        let has_no_reason = errors.messages.is_empty() && pending.describe().is_none();
-        if has_no_reason && !pending.is_empty() {
-            errors.temporary = true;
-            errors.messages =
-                self.statuses.borrow().iter().map(|status| status.unusable_reason(epoch)).collect();
-        }
-        (pending, errors)
+        Ok(())
     }
 }

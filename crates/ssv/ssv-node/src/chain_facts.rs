@@ -82,8 +82,10 @@ async fn fetch_facts(
         queries.push(BeaconRequest::PayloadDuties { epoch, validators: indexes });
     }
 
-    for query in queries {
-        match query_beacon_nodes(spec, beacon, query).await {
+    // A request that keeps failing is retried for a slot, which must not hold up the others.
+    let requests = queries.into_iter().map(|query| query_beacon_nodes(spec, beacon, query));
+    for response in futures::future::join_all(requests).await {
+        match response {
             BeaconResponse::ProposerDuties { epoch, duties: Ok(duties) } => {
                 facts.proposers.insert(epoch, duty_slots(duties));
             }

@@ -51,8 +51,8 @@ const BUILDERS: Route =
     Route { name: "/eth/v1/validator/builder_preferences", limit_bytes: 64 * KIB };
 const DUTIES: &str = "/eth/v1/validator/duties/ptc/{epoch}";
 
-/// One entry for each attempt to fetch an envelope: the pause after a server error or a rate limit.
-/// A proposal can't wait much longer than this.
+/// One entry for each attempt to fetch an envelope: the pause after a refusal. A proposal
+/// can't wait much longer than this.
 const ENVELOPE_PAUSES: [Duration; 3] =
     [Duration::from_millis(100), Duration::from_millis(200), Duration::ZERO];
 
@@ -152,19 +152,14 @@ impl BeaconNode {
             .await
     }
 
-    /// Fetches the envelope for a block that the node built. Retries after a server error or a rate
-    /// limit, and returns `None` if the node still doesn't provide it.
+    /// Fetches the envelope for a block that the node built. Retries after a refusal, and returns
+    /// `None` if the node still doesn't provide it.
     async fn fetch_envelope(&self, slot: Slot, root: Root) -> Result<Option<Vec<u8>>, BeaconError> {
         let path = format!("/eth/v1/validator/execution_payload_envelopes/{slot}/{root}");
         for pause in ENVELOPE_PAUSES {
             match self.http.get_ssz(ENVELOPE, &path, "", self.timeouts.submit).await {
                 Ok(envelope) => return Ok(Some(envelope.body)),
-                Err(BeaconError {
-                    problem: Problem::Status { status: 429 | 500.., .. }, ..
-                }) => {
-                    sleep(pause).await;
-                }
-                Err(BeaconError { problem: Problem::Status { .. }, .. }) => break,
+                Err(BeaconError { problem: Problem::Status { .. }, .. }) => sleep(pause).await,
                 Err(error) => return Err(error),
             }
         }
@@ -253,6 +248,17 @@ impl BeaconNode {
         Ok(rejections)
     }
 
+    /// Like [`Self::submit_preferences`] for a single entry, whose rejection is an error.
+    pub(crate) async fn announce_preferences(
+        &self,
+        signed: &SignedObject<ProposerPreferences>,
+    ) -> Result<(), BeaconError> {
+        match self.submit_preferences(std::slice::from_ref(signed)).await?.pop() {
+            Some(rejection) => Err(self.http.error(PREFERENCES, rejection)),
+            None => Ok(()),
+        }
+    }
+
     /// `GET validator/payload_attestation_data`: the node's view of the payload in `slot`, or
     /// `None` if the slot has no block. `GET node/syncing` is sent as well. Nodes that follow an
     /// earlier draft of the API expect the slot in the path instead of the query.
@@ -260,7 +266,8 @@ impl BeaconNode {
     /// Errors: also [`Problem::Syncing`] and [`Problem::Optimistic`].
     pub async fn payload_status(&self, slot: Slot) -> Result<Option<PayloadStatus>, BeaconError> {
         let get = |path: String, query: Option<String>| async move {
-            match self.http.get(STATUS, &path, query.as_deref(), self.timeouts.query).await {
+            let timeout = self.request_timeout(self.timeouts.query);
+            match self.http.get(STATUS, &path, query.as_deref(), timeout).await {
                 // Lodestar returns 404 if the slot has no block, which is treated like an empty
                 // response. A 404 for a missing endpoint has a different message.
                 Err(BeaconError {

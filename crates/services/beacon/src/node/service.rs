@@ -256,29 +256,14 @@ impl BeaconNode {
         self.timeouts.submit.max(OPEN_REQUEST_TIMEOUT)
     }
 
-    /// How long a node may take to respond to this published block before it counts as late. A
-    /// blinded block gets longer, because the builder has to reveal its payload first.
+    /// How long a node may take to respond to this published block before it gets another request.
+    /// A blinded block gets longer, because the builder has to reveal its payload first.
     pub(crate) fn publish_response_time(&self, proposal: &Proposal) -> Duration {
         if is_blinded(proposal) {
             self.timeouts.submit.max(PAYLOAD_REVEAL_TIMEOUT)
         } else {
             self.timeouts.submit
         }
-    }
-
-    /// Returns the error for a node that did not respond in time to a block.
-    pub(crate) fn publish_timeout_error(&self, within: Duration) -> BeaconError {
-        self.timeout_error(PUBLISH, within)
-    }
-
-    /// Returns the error for a node that didn't produce a block in time.
-    pub(crate) fn produce_timeout_error(&self, within: Duration) -> BeaconError {
-        self.timeout_error(PRODUCE, within)
-    }
-
-    fn timeout_error(&self, route: Route, within: Duration) -> BeaconError {
-        let budget_ms = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
-        self.http.error(route, Problem::Timeout { budget_ms })
     }
 
     /// Submits a block for the node to broadcast. If the node already has it, that counts as a
@@ -337,7 +322,7 @@ impl BeaconNode {
     /// `GET validator/sync_committee_contribution`: the aggregate of the sync committee messages
     /// for the block `head` that the node has seen from `subcommittee`.
     ///
-    /// Errors: also [`Problem::NotYet`] before the first message has arrived.
+    /// Errors: also [`Problem::NotYet`] if the contribution is empty.
     pub async fn contribution(
         &self,
         slot: Slot,
@@ -347,13 +332,7 @@ impl BeaconNode {
         let query =
             format!("slot={slot}&subcommittee_index={subcommittee}&beacon_block_root={head}");
         let contribution =
-            self.get(CONTRIBUTION, CONTRIBUTION.name, Some(&query), wire::data).await;
-        let contribution = contribution.map_err(|error| match error.problem {
-            Problem::Status { status: 404, message, .. } => {
-                self.http.error(CONTRIBUTION, Problem::NotYet(message))
-            }
-            _ => error,
-        })?;
+            self.get(CONTRIBUTION, CONTRIBUTION.name, Some(&query), wire::data).await?;
         let contribution = check::contribution((slot, subcommittee, head), contribution)
             .map_err(|wrong| self.wrong_answer_error(CONTRIBUTION.name, wrong))?;
 
@@ -406,7 +385,7 @@ impl BeaconNode {
 
     /// `POST beacon/pool/voluntary_exits`, one after the other. Returns the rejected ones.
     ///
-    /// Errors: a request failed and may succeed later.
+    /// Errors: a request failed, other than with the status for an invalid exit.
     pub async fn submit_exits(
         &self,
         exits: &[SignedObject<VoluntaryExit>],
@@ -418,7 +397,9 @@ impl BeaconNode {
                 // Another operator has already submitted this exit.
                 Err(BeaconError { problem: Problem::Status { message, .. }, .. })
                     if is_already_known(&message) => {}
-                Err(BeaconError { problem: Problem::Status { message, .. }, .. }) => {
+                Err(BeaconError {
+                    problem: Problem::Status { status: 400, message, .. }, ..
+                }) => {
                     rejections.push(Rejection { index, message });
                 }
                 Err(error) => return Err(error),
@@ -487,9 +468,7 @@ impl BeaconNode {
         let mut rejections = self.submit_batch(route, entries, None).await?;
         let all_rejected = rejections.len() >= entries.len();
         match rejections.pop() {
-            Some(Rejection { message, .. }) if all_rejected => Err(self
-                .http
-                .error(route, Problem::Status { status: 400, message, failures: Vec::new() })),
+            Some(rejection) if all_rejected => Err(self.http.error(route, rejection)),
             Some(Rejection { message, .. }) => {
                 let node = self.name();
                 // One rejection was popped above, for its message.
@@ -504,7 +483,8 @@ impl BeaconNode {
     /// Submits a batch, and returns the entries that the node rejected.
     ///
     /// Some nodes reject a whole batch because of one bad entry, without saying which. The batch is
-    /// then split in half repeatedly, so that the good entries get through.
+    /// then split in half repeatedly, so that the good entries get through. That takes many
+    /// requests, so a duty only does it once, when a retry of the whole batch hasn't helped.
     pub(super) async fn submit_batch<T: Serialize>(
         &self,
         route: Route,
@@ -516,6 +496,7 @@ impl BeaconNode {
         let mut rejections = Vec::new();
         let mut requests = 1;
         let mut first_refusal = None;
+        let may_split = self.refusals().is_none_or(|earlier| earlier == 1);
         while let Some((offset, part)) = parts.pop_front() {
             let limit = self.request_timeout(self.timeouts.submit);
             let Err(error) = self.http.post(route, route.name, json(&part), fork, limit).await
@@ -526,11 +507,9 @@ impl BeaconNode {
             let part_rejections = match batch::parse_rejections(error.problem.clone(), part.len()) {
                 Ok(named) => named,
                 // The node rejected this part as a whole.
-                Err(Problem::Status { status: 400, message, .. })
-                    if !error.problem.is_temporary() =>
-                {
+                Err(Problem::Status { status: 400, message, .. }) => {
                     first_refusal.get_or_insert(error);
-                    if part.len() > 1 && requests + 2 <= MAX_PARTS {
+                    if part.len() > 1 && requests + 2 <= MAX_PARTS && may_split {
                         let (left, right) = part.split_at(part.len() / 2);
                         parts.extend([(offset, left), (offset + left.len(), right)]);
                         requests += 2;
@@ -551,6 +530,9 @@ impl BeaconNode {
             );
         }
 
+        if first_refusal.is_some() {
+            self.remember_refusal();
+        }
         match first_refusal {
             Some(error) if rejections.len() >= entries.len() => Err(error),
             _ => Ok(rejections),

@@ -18,12 +18,10 @@ use super::source::{ChainSource, reader_timeout};
 use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
-use crate::fallback::RequestErrors;
 use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BLOCK, BeaconNode, KEYS_PER_POST};
 use crate::nodes::BeaconNodes;
 use crate::shared_reads::RecentCommittees;
-use crate::status::ranked;
 use crate::wire::{
     self, Block, BlockData, BlockHeader, Committee, ValidatorDuties, ValidatorEntry,
 };
@@ -45,8 +43,8 @@ impl BeaconNodes {
     /// has completed the read.
     pub async fn read_recent_attestations(&self, request: BlockReadRequest) -> BlockReadResponse {
         let spec = &self.spec;
-        let usable = ranked(&self.statuses.borrow(), Some(request.epoch(spec)));
-        let nodes = usable.into_iter().filter_map(|index| self.nodes.get(index));
+        let nodes = self.verified_nodes(Some(request.epoch(spec))).await;
+        let nodes = nodes.unwrap_or_default().into_iter();
         let nodes: Vec<_> = nodes.map(|node| (node, AtomicBool::new(false))).collect();
 
         // A node's first attempt and its retry share the flag that records a timeout.
@@ -145,7 +143,7 @@ impl NodeSource<'_> {
             self.timed_out.store(true, Ordering::Relaxed);
             self.has_full_timeout.store(false, Ordering::Relaxed);
         }
-        result.map_err(to_failure)
+        result.map_err(|error| (&error).into())
     }
 }
 
@@ -185,7 +183,7 @@ impl ChainSource for NodeSource<'_> {
         let head = self.track_timeout(self.client().header(BlockId::Head).await)?;
         head.ok_or_else(|| {
             let problem = Problem::NotYet("it has no header for its head block".into());
-            to_failure(self.node.http().error(BLOCK, problem))
+            (&self.node.http().error(BLOCK, problem)).into()
         })
     }
 
@@ -227,7 +225,8 @@ impl ChainSource for NodeSource<'_> {
         // Try even if the endpoint was missing before: duties are waiting for this response, and
         // the owner may have since allowed it in their proxy.
         self.node.absent_routes.remove(OptionalRoute::AttestationRewards);
-        Ok(self.node.attestation_rewards(epoch, validators).await.map_err(to_failure)?.attested())
+        let rewards = self.node.attestation_rewards(epoch, validators).await;
+        Ok(rewards.map_err(|error| BeaconFailure::from(&error))?.attested())
     }
 
     fn note(&self, now: Slot, outcome: Result<(), &ReadFailure>) {
@@ -235,19 +234,6 @@ impl ChainSource for NodeSource<'_> {
         match outcome {
             Ok(()) => failed.clear(),
             Err(failure) => failed.add(self.spec, now, failure.to_string()),
-        }
-    }
-}
-
-#[expect(clippy::needless_pass_by_value, reason = "it is the argument of `map_err`")]
-fn to_failure(error: BeaconError) -> BeaconFailure {
-    match error.problem {
-        // A duty may treat an HTTP error status as temporary, but a read reports it as a refusal.
-        Problem::Status { .. } => BeaconFailure::Refused(error.to_string()),
-        _ => {
-            let mut errors = RequestErrors::default();
-            errors.add(&error);
-            errors.into_failure()
         }
     }
 }

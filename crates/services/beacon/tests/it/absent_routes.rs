@@ -1,7 +1,7 @@
 //! Routes that a node lacks are requested once.
 
 use hearth_beacon::{BeaconNodes, Timeouts};
-use hearth_duties::BeaconRequest;
+use hearth_duties::{BeaconRequest, BeaconResponse};
 use hearth_types::{Epoch, ValidatorIndex, ValidatorPubkey};
 use serde_json::json;
 
@@ -120,15 +120,12 @@ async fn route_without_a_replacement_is_absent_unless_all_routes_are_refused() {
 async fn node_without_post_for_validators_gets_it_once() {
     const VALIDATORS: &str = "/eth/v1/beacon/states/head/validators";
     let node = FakeNode::healthy().await;
+    node.change(VALIDATORS, |body| body["data"] = json!([]));
     node.script(&format!("POST {VALIDATORS}"), [refusal(405, "method not allowed")]);
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
     for _ in 0..3 {
-        ask(
-            &nodes,
-            60_000,
-            BeaconRequest::Validators { pubkeys: vec![ValidatorPubkey::new([0xa1; 48])] },
-        )
-        .await;
+        let query = BeaconRequest::Validators { pubkeys: vec![ValidatorPubkey::new([0xa1; 48])] };
+        assert_eq!(ask(&nodes, 60_000, query).await, BeaconResponse::Validators(Ok(Vec::new())));
     }
     let methods =
         Vec::from_iter(node.seen(VALIDATORS).into_iter().map(|seen| seen.method.to_string()));

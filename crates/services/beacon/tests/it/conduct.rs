@@ -66,11 +66,11 @@ async fn node_that_keeps_failing_a_route_for_duties_is_refusing_until_it_serves_
     for (route, status) in [(DATA, 404), (DATA, 403), (DUTIES, 404), (DUTIES, 403)] {
         let node = FakeNode::healthy().await;
         let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
-        (0..3).for_each(|_| {
-            node.script_first(route, respond(status, &json!({ "message": "not for you" })))
-        });
+        let refusal = respond(status, &json!({ "message": "not for you" }));
+        (0..6).for_each(|_| node.script_first(route, refusal.clone()));
         for failures in 1..=3 {
-            assert!(!is_answered(&nodes, route, 60_000).await, "{route} {status}");
+            let request = is_answered(&nodes, route, 60_000);
+            assert_eq!(node.until_attempt(route, 2, request).await, None, "{route} {status}");
             assert_eq!(
                 checked(&nodes).await.refusing,
                 failures == 3,

@@ -230,7 +230,7 @@ async fn missing_client_is_an_error_after_ten_seconds() {
     let client = ExecutionClient::new(unused_url()).unwrap();
     let before = tokio::time::Instant::now();
     let error = client.chain_id().await.unwrap_err();
-    assert!(error.problem.is_temporary(), "{error}");
+    assert!(error.problem.is_outage(), "{error}");
     assert!(before.elapsed().as_secs() <= 15, "it was given up");
 }
 

@@ -198,11 +198,8 @@ async fn preferences_that_a_node_has_from_gossip_count_as_accepted() {
             let duty = Duty { slot: Slot::new(77), kind: DutyKind::ProposerPreferences };
             let query =
                 BeaconRequest::Submit { duty, finished: SignedDuty::Preferences(preferences()) };
-            assert_eq!(
-                answered(ask(&nodes, PLENTY_MS, query).await).is_ok(),
-                is_accepted,
-                "{body}"
-            );
+            let response = node.outcome_of(PREFERENCES, ask(&nodes, PLENTY_MS, query)).await;
+            assert_eq!(answered(response).is_ok(), is_accepted, "{body}");
         }
     }
 }
@@ -342,7 +339,7 @@ async fn block_is_proposed_only_with_its_own_payload() {
 }
 
 #[tokio::test]
-async fn refused_payload_is_sent_again_a_few_times_until_it_is_due() {
+async fn refused_payload_is_sent_again() {
     const ENVELOPES: &str = "/eth/v1/beacon/execution_payload_envelopes";
     let refused = |status, message: &str| respond(status, &json!({ "message": message }));
     let accepted = || Act::Say(200, String::new());
@@ -368,20 +365,22 @@ async fn refused_payload_is_sent_again_a_few_times_until_it_is_due() {
             BeaconRequest::Submit { duty: Duty { slot, kind: DutyKind::Payload }, finished };
         let now = spec.slot_start(slot);
         let until = now.saturating_add(PLENTY_MS);
-        let response = nodes.answer(RequestWithDeadline { query, until }, now).await;
+        let request = nodes.answer(RequestWithDeadline { query, until }, now);
+        let response = node.outcome_of(ENVELOPES, request).await;
         assert_eq!(answered(response).is_ok(), is_accepted, "{name}");
         node.seen(ENVELOPES).len()
     };
 
-    let attempts = tokio::join!(
-        check("known from another operator", vec![duplicate()], true),
-        check("status 202", vec![Act::Say(202, String::new()), accepted()], true),
-        check("status 400", vec![refused(400, "no"), accepted()], true),
-        check("status 500", vec![refused(500, "no"), accepted()], true),
-        check("only ever 202", vec![Act::Say(202, String::new())], false),
-        check("queued without its blobs", vec![refused(400, "no"), duplicate()], false),
-    );
-    assert!(matches!(attempts, (1, 2, 2, 2, 2..=8, 2..=8)), "{attempts:?}");
+    let attempts = [
+        check("known from another operator", vec![duplicate()], true).await,
+        check("status 202", vec![Act::Say(202, String::new()), accepted()], true).await,
+        check("status 400", vec![refused(400, "no"), accepted()], true).await,
+        check("status 500", vec![refused(500, "no"), accepted()], true).await,
+        check("response lost", vec![Act::BreakOff, duplicate()], true).await,
+        check("only ever 202", vec![Act::Say(202, String::new())], false).await,
+        check("queued without its blobs", vec![refused(400, "no"), duplicate()], false).await,
+    ];
+    assert!(matches!(attempts, [1, 2, 2, 2, 2, 3..=8, 3..=8]), "{attempts:?}");
 }
 
 #[tokio::test]
@@ -425,17 +424,14 @@ async fn gloas_node_may_lack_the_route_for_fee_recipients() {
         ("before", false, 404, false),
     ] {
         let node = if is_gloas { node_of_gloas().await } else { FakeNode::healthy().await };
-        node.script(
-            "/eth/v1/validator/prepare_beacon_proposer",
-            [respond(status, &json!({ "message": "no" }))],
-        );
+        let path = "/eth/v1/validator/prepare_beacon_proposer";
+        node.script(path, [respond(status, &json!({ "message": "no" }))]);
         let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
         let now = spec.slot_start(Slot::new(77));
         let query = BeaconRequest::Announce(Announcement::FeeRecipients(paid.clone()));
         let until = now.saturating_add(PLENTY_MS);
-        let BeaconResponse::Announced(told) =
-            nodes.answer(RequestWithDeadline { query, until }, now).await
-        else {
+        let request = nodes.answer(RequestWithDeadline { query, until }, now);
+        let BeaconResponse::Announced(told) = node.outcome_of(path, request).await else {
             panic!()
         };
         assert_eq!(told.is_ok(), taken, "{name}");

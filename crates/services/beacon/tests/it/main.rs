@@ -8,6 +8,7 @@ mod execution;
 mod execution_fixtures;
 mod followed_queue;
 mod gloas;
+mod hiccups;
 mod large;
 mod log_scanner;
 mod misbehavior;

@@ -105,12 +105,11 @@ async fn mismatching_attestation_data_is_rejected() {
         let node = FakeNode::healthy().await;
         let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
         node.change(DATA, |body| *body.pointer_mut(pointer).unwrap() = value);
-        let failure = data(&nodes, PLENTY_MS).await.unwrap_err();
+        let failure = node.outcome_of(DATA, data(&nodes, PLENTY_MS)).await.unwrap_err();
         assert!(
             matches!(&failure, BeaconFailure::Unusable(words) if words.contains(DATA)),
             "{name}: {failure:?}"
         );
-        assert_eq!(node.seen(DATA).len(), 1, "{name}: an invalid response is not requested again");
     }
 }
 
@@ -122,7 +121,8 @@ async fn unrequested_duties_and_validators_are_rejected() {
         epoch: Epoch::new(4),
         validators: vec![ValidatorIndex::new(7)],
     };
-    let BeaconResponse::AttesterDuties { duties, .. } = ask(&nodes, PLENTY_MS, query()).await
+    let BeaconResponse::AttesterDuties { duties, .. } =
+        node.outcome_of(DUTIES, ask(&nodes, PLENTY_MS, query())).await
     else {
         panic!()
     };
@@ -131,14 +131,16 @@ async fn unrequested_duties_and_validators_are_rejected() {
     );
 
     node.change(DUTIES, |body| body["data"].as_array_mut().unwrap().truncate(1));
-    let BeaconResponse::AttesterDuties { duties, .. } = ask(&nodes, PLENTY_MS, query()).await
+    let BeaconResponse::AttesterDuties { duties, .. } =
+        node.outcome_of(DUTIES, ask(&nodes, PLENTY_MS, query())).await
     else {
         panic!()
     };
     assert_eq!(duties.unwrap().len(), 1);
 
     node.change(DUTIES, |body| body["data"][0]["slot"] = json!("40"));
-    let BeaconResponse::AttesterDuties { duties, .. } = ask(&nodes, PLENTY_MS, query()).await
+    let BeaconResponse::AttesterDuties { duties, .. } =
+        node.outcome_of(DUTIES, ask(&nodes, PLENTY_MS, query())).await
     else {
         panic!()
     };
@@ -147,7 +149,8 @@ async fn unrequested_duties_and_validators_are_rejected() {
     );
 
     let query = BeaconRequest::Validators { pubkeys: vec![ValidatorPubkey::new([0xa1; 48])] };
-    let BeaconResponse::Validators(records) = ask(&nodes, PLENTY_MS, query).await else { panic!() };
+    let response = node.outcome_of(VALIDATORS, ask(&nodes, PLENTY_MS, query)).await;
+    let BeaconResponse::Validators(records) = response else { panic!() };
     assert!(matches!(records, Err(BeaconFailure::Unusable(words)) if words.contains(VALIDATORS)));
 }
 
@@ -306,8 +309,7 @@ async fn node_that_moves_or_withdraws_a_future_fork_stays_in_use_and_changes_the
 async fn deadline_holds_whatever_the_node_does() {
     let node = FakeNode::healthy().await;
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
-    for (name, act) in
-        [("hangs", Act::Hang), ("stalls", Act::Stall), ("503", Act::Say(503, String::new()))]
+    for (name, act) in [("hangs", Act::Hang), ("stalls", Act::Stall), ("breaks off", Act::BreakOff)]
     {
         node.script(DATA, [act]);
         let failure = data(&nodes, SOON_MS).await.unwrap_err();
@@ -321,7 +323,7 @@ async fn deadline_holds_whatever_the_node_does() {
 }
 
 #[tokio::test]
-async fn temporary_errors_are_retried_until_the_deadline() {
+async fn any_error_is_retried() {
     let node = FakeNode::healthy().await;
     let (nodes, _) = connected(&[node.url()], SHORT_TIMEOUTS).await;
     let right = Act::Say(200, include_str!("../vectors/attestation_data.json").to_owned());
@@ -329,6 +331,10 @@ async fn temporary_errors_are_retried_until_the_deadline() {
         respond(500, &json!({ "code": 500, "message": "Requested slot 34 is in the future" }));
     for (name, wrong) in [
         ("503", Act::Say(503, String::new())),
+        ("500", Act::Say(500, String::new())),
+        ("400", Act::Say(400, String::new())),
+        ("404", Act::Say(404, String::new())),
+        ("malformed", Act::Say(200, "{".into())),
         ("future", future),
         ("breaks off", Act::BreakOff),
         ("hangs", Act::Hang),
@@ -339,16 +345,15 @@ async fn temporary_errors_are_retried_until_the_deadline() {
 }
 
 #[tokio::test]
-async fn final_rejection_ends_the_request_at_once() {
+async fn lasting_refusal_is_reported_at_the_deadline() {
     let node = FakeNode::healthy().await;
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
     node.script(DATA, [respond(400, &json!({ "code": 400, "message": "no\nsuch\u{1b}[2J slot" }))]);
-    let failure = data(&nodes, PLENTY_MS).await.unwrap_err();
+    let failure = node.outcome_of(DATA, data(&nodes, PLENTY_MS)).await.unwrap_err();
     assert!(
         matches!(&failure, BeaconFailure::Refused(words) if words.contains("no such [2J slot")),
         "{failure:?}"
     );
-    assert_eq!(node.seen(DATA).len(), 1);
     let status = nodes.status().borrow()[0].clone();
     assert!(status.usable() && status.last_error.is_some());
 }

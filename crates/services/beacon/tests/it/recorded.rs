@@ -257,17 +257,16 @@ async fn rejections_of_a_real_node_are_read() {
         assert!(
             matches!(&refused, Problem::Status { status: 500, message, .. } if message.contains("in the future"))
         );
-        assert!(refused.is_temporary());
 
         repeat("/eth/v1/validator/duties/attester/99999", "error_duties_far_future.json");
         let far = problem(asked.attester_duties(&spec, Epoch::new(99_999), &[]).await.unwrap_err());
-        assert!(matches!(far, Problem::Status { status: 400, .. }) && !far.is_temporary());
+        assert!(matches!(far, Problem::Status { status: 400, .. }) && !far.is_outage());
 
         repeat("/eth/v1/beacon/states/head/validators", "error_bad_validator_id.json");
         let bad = problem(
             asked.validators(&[hearth_types::ValidatorPubkey::new([0; 48])]).await.unwrap_err(),
         );
-        assert!(matches!(bad, Problem::Status { status: 500, .. }) && !bad.is_temporary());
+        assert!(matches!(bad, Problem::Status { status: 500, .. }) && !bad.is_outage());
 
         repeat("/eth/v2/beacon/blocks/123456789", "error_block_not_found.json");
         assert_eq!(asked.block(BlockId::Slot(Slot::new(123_456_789))).await.unwrap(), None);
@@ -281,9 +280,9 @@ async fn rejections_of_a_real_node_are_read() {
         assert_eq!((rejected[0].index, rejected.len()), (0, 1));
         assert_eq!(rejected[0].message, "ATTESTATION_ERROR_INVALID_SIGNATURE");
         let query = submission(Slot::new(2), attestations);
-        let BeaconResponse::Submitted { outcome, .. } = ask(&nodes, PLENTY_MS, query).await else {
-            panic!()
-        };
+        let request = ask(&nodes, PLENTY_MS, query);
+        let response = node.outcome_of("/eth/v2/beacon/pool/attestations", request).await;
+        let BeaconResponse::Submitted { outcome, .. } = response else { panic!() };
         assert!(
             matches!(outcome, Err(BeaconFailure::Refused(words)) if words.contains("INVALID_SIGNATURE"))
         );

@@ -149,8 +149,9 @@ async fn unrequested_or_unreadable_data_is_never_used() {
             let mut body = right.clone();
             *body.pointer_mut(pointer).unwrap() = value.clone();
             node.script(path, [respond(200, &body)]);
-            let answer = answered(ask(&nodes, SOON_MS, query.clone()).await);
-            assert!(answer.is_err(), "{path}, {pointer}: {value}");
+            // A second attempt shows that the response wasn't used.
+            let answer = node.until_attempt(path, 2, ask(&nodes, PLENTY_MS, query.clone())).await;
+            assert_eq!(answer, None, "{path}, {pointer}: {value}");
         }
     }
 }
@@ -292,8 +293,10 @@ async fn block_is_accepted_if_a_node_imports_or_has_it() {
             duty: Duty { slot: Slot::new(34), kind: DutyKind::Proposer },
             finished,
         };
-        let outcome = answered(ask(&nodes, PLENTY_MS, query).await);
-        assert_eq!(outcome.is_ok(), taken, "{name}: {outcome:?}");
+        // A block that doesn't count as accepted is sent again.
+        let request = ask(&nodes, PLENTY_MS, query);
+        let outcome = node.until_attempt("/eth/v2/beacon/blocks", 2, request).await.map(answered);
+        assert_eq!(outcome, if taken { Some(Ok(())) } else { None }, "{name}");
     }
 }
 

@@ -26,7 +26,7 @@ const SPEC: &str = "/eth/v1/config/spec";
 const SOON_MS: u64 = 500;
 const PLENTY_MS: u64 = 60_000;
 
-async fn data(nodes: &BeaconNodes) -> Result<AttestationData, BeaconFailure> {
+pub(crate) async fn data(nodes: &BeaconNodes) -> Result<AttestationData, BeaconFailure> {
     match ask(nodes, PLENTY_MS, BeaconRequest::AttestationData { slot: Slot::new(34) }).await {
         BeaconResponse::AttestationData { data, .. } => data,
         other => panic!("{other:?}"),
@@ -34,7 +34,7 @@ async fn data(nodes: &BeaconNodes) -> Result<AttestationData, BeaconFailure> {
 }
 
 /// Requests data that any single node can return.
-async fn duties(nodes: &BeaconNodes) -> Result<Vec<AttesterDuty>, BeaconFailure> {
+pub(crate) async fn duties(nodes: &BeaconNodes) -> Result<Vec<AttesterDuty>, BeaconFailure> {
     let validators = [7, 9, 12].map(ValidatorIndex::new).to_vec();
     match ask(nodes, PLENTY_MS, BeaconRequest::AttesterDuties { epoch: Epoch::new(4), validators })
         .await
@@ -61,7 +61,7 @@ fn attestation(validator: u64, slot: u64) -> SingleAttestation {
     }
 }
 
-async fn submit(
+pub(crate) async fn submit(
     nodes: &BeaconNodes,
     budget_ms: u64,
     slot: u64,
@@ -437,7 +437,7 @@ async fn nodes_may_each_accept_a_part_of_a_submission() {
     assert_eq!(submit(&nodes, PLENTY_MS, 34, &[7, 12]).await, Ok(()));
 
     second.script(POOL, [refusal(&[(0, "bad signature"), (1, "bad signature")])]);
-    let refused = submit(&nodes, PLENTY_MS, 34, &[7, 12]).await;
+    let refused = first.outcome_of(POOL, submit(&nodes, PLENTY_MS, 34, &[7, 12])).await;
     assert!(
         matches!(&refused, Err(BeaconFailure::Refused(words)) if words.contains("1 of the signed messages"))
     );
@@ -455,7 +455,10 @@ async fn only_rejected_entries_are_submitted_again() {
     assert_eq!(seen[1].body[0]["attester_index"], "9");
 
     node.script(POOL, [refusal(&[(0, "slot is in the future")])]);
-    assert!(matches!(submit(&nodes, SOON_MS, 34, &[7]).await, Err(BeaconFailure::Unreachable(_))));
+    let refused = node.outcome_of(POOL, submit(&nodes, PLENTY_MS, 34, &[7])).await;
+    assert!(
+        matches!(refused, Err(BeaconFailure::Refused(words)) if words.contains("in the future"))
+    );
 }
 
 #[tokio::test]

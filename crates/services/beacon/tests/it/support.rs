@@ -80,6 +80,8 @@ pub(crate) struct FakeNode {
     address: String,
     script: Script,
     seen: Arc<Mutex<Vec<Seen>>>,
+    /// How many requests have arrived.
+    count: Arc<watch::Sender<usize>>,
     server: JoinHandle<()>,
 }
 
@@ -126,6 +128,7 @@ impl FakeNode {
         let lines = Arc::clone(&script);
         let log = Arc::clone(&seen);
         let count = Arc::new(watch::Sender::new(0));
+        let arrived = Arc::clone(&count);
         let app = Router::new().fallback(
             move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
                 let path = uri.path().to_owned();
@@ -161,7 +164,7 @@ impl FakeNode {
         // Blocks are long.
         let app = app.layer(DefaultBodyLimit::disable());
         let server = tokio::spawn(async move { axum::serve(listener, app).await.unwrap() });
-        Self { address, script, seen, server }
+        Self { address, script, seen, count: arrived, server }
     }
 
     pub(crate) fn url(&self) -> NodeUrl {
@@ -211,6 +214,34 @@ impl FakeNode {
 
     pub(crate) fn seen(&self, path: &str) -> Vec<Seen> {
         self.seen.lock().unwrap().iter().filter(|seen| seen.path == path).cloned().collect()
+    }
+
+    /// Runs `request` until it has made this many attempts on `path`. Returns its result if it ends
+    /// earlier.
+    pub(crate) async fn until_attempt<T>(
+        &self,
+        path: &str,
+        attempts: usize,
+        request: impl Future<Output = T>,
+    ) -> Option<T> {
+        let wanted = self.seen(path).len() + attempts;
+        let mut count = self.count.subscribe();
+        tokio::select! {
+            result = request => Some(result),
+            _ = count.wait_for(|_| self.seen(path).len() >= wanted) => None,
+        }
+    }
+
+    /// Runs `request`, and skips to its deadline once two attempts on `path` have failed.
+    pub(crate) async fn outcome_of<T>(&self, path: &str, request: impl Future<Output = T>) -> T {
+        let mut request = Box::pin(request);
+        if let Some(result) = self.until_attempt(path, 3, &mut request).await {
+            return result;
+        }
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(60)).await;
+        tokio::time::resume();
+        request.await
     }
 }
 

@@ -1,0 +1,114 @@
+//! Tells the beacon nodes what they need to know ahead of a duty, such as subscriptions and fee
+//! recipients. Unlike a signed duty, an announcement has to reach every one of them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use hearth_duties::{Announcement, BeaconFailure};
+use tokio::time::{Instant, sleep};
+
+use crate::absent_routes::OptionalRoute;
+use crate::attempts::{Attempts, Limits};
+use crate::error::BeaconError;
+use crate::node::BeaconNode;
+use crate::nodes::BeaconNodes;
+
+impl BeaconNodes {
+    /// Sends an announcement to every node, and retries each of them until the deadline.
+    ///
+    /// Errors: no node accepted it.
+    pub(crate) async fn announce(
+        &self,
+        deadline: Instant,
+        announcement: &Announcement,
+        is_gloas: bool,
+    ) -> Result<(), BeaconFailure> {
+        let send = |limits| self.announce_to_all(limits, announcement, is_gloas);
+        match announcement {
+            Announcement::Registrations(_) if !self.proposals.builder => Ok(()),
+            Announcement::Preferences(_) => repeat_preferences(deadline, send).await,
+            _ => send(Limits::until(deadline)).await,
+        }
+    }
+
+    async fn announce_to_all(
+        &self,
+        limits: Limits,
+        announcement: &Announcement,
+        is_gloas: bool,
+    ) -> Result<(), BeaconFailure> {
+        let epoch = match announcement {
+            Announcement::Preferences(signed) => {
+                Some(self.spec.epoch_of(signed.message.proposal_slot))
+            }
+            _ => None,
+        };
+        let attempt = |index, node| {
+            self.send_in_background(index, epoch, announce_to(node, announcement.clone(), is_gloas))
+        };
+        let mut attempts = Attempts::new(self, limits, attempt);
+        attempts.start(0..self.nodes.len());
+
+        let mut is_accepted = false;
+        while let Some((_, response)) = attempts.next().await {
+            is_accepted |= response.is_some();
+        }
+        if is_accepted { Ok(()) } else { Err(attempts.into_failure()) }
+    }
+}
+
+async fn announce_to(
+    node: Arc<BeaconNode>,
+    announcement: Announcement,
+    is_gloas: bool,
+) -> Result<(), BeaconError> {
+    match &announcement {
+        Announcement::Attesters(attesters) => node.subscribe_committees(attesters).await,
+        Announcement::SyncMembers { until, members } => {
+            node.subscribe_members(*until, members).await
+        }
+        // From Gloas on each proposal has its own preferences, and nodes may lack this route.
+        Announcement::FeeRecipients(paid) if is_gloas => {
+            let route = OptionalRoute::FeeRecipientsFromGloas;
+            node.if_present(route, Box::pin(node.prepare_proposers(paid))).await.map(|_| ())
+        }
+        Announcement::FeeRecipients(paid) => node.prepare_proposers(paid).await,
+        Announcement::Preferences(signed) => node.announce_preferences(signed).await,
+        Announcement::Builders(builders) => node.submit_builder_preferences(builders).await,
+        Announcement::Registrations(registrations) => node.register_proposers(registrations).await,
+    }
+}
+
+/// Sends a validator's proposer preferences three times before `deadline`, which is the start of
+/// the proposal's slot: right away, halfway there (before the nodes prepare the payload), and at
+/// the last moment (after 7/8 of the time). Each time has room for three attempts.
+///
+/// From Gloas on, the preferences may be a beacon node's only source for the fee recipient, and it
+/// forgets them when it restarts. They can't simply go out with the block request, because the node
+/// may reject them once their slot has begun.
+///
+/// Errors: no node responded to any of these.
+async fn repeat_preferences<Sent>(
+    deadline: Instant,
+    send: impl Fn(Limits) -> Sent,
+) -> Result<(), BeaconFailure>
+where
+    Sent: Future<Output = Result<(), BeaconFailure>>,
+{
+    let send = &send;
+    let time_left = deadline.saturating_duration_since(Instant::now());
+    let repeats = [Duration::ZERO, time_left / 2, time_left * 7 / 8].map(|delay| async move {
+        sleep(delay).await;
+        let last_retry = Some(Instant::now() + time_left / 12);
+        match send(Limits { last_retry, ..Limits::until(deadline) }).await {
+            // A node that still has the preferences may reject them with any message, so a
+            // rejection counts as a success.
+            Err(BeaconFailure::Refused(_)) => Ok(()),
+            outcome => outcome,
+        }
+    });
+
+    // One success is enough.
+    join_all(repeats).await.into_iter().reduce(Result::or).unwrap_or(Ok(()))
+}
