@@ -550,7 +550,9 @@ impl<D: DutyProtocol> Workflow<D> {
             Input::Alarm(Alarm::RoundEnd(duty, timer)) => {
                 self.end_round(now, duty, timer, &mut out)
             }
-            Input::Alarm(Alarm::ReportResult(duty)) => self.report_result(duty, &mut out),
+            Input::Alarm(Alarm::ReportResult(duty)) => {
+                self.report_unless_submitting(duty, &mut out)
+            }
             Input::Alarm(Alarm::Expired(duty)) => self.expire_duty(duty, &mut out),
             Input::BeaconResponse(reply) => self.receive_response(now, reply, &mut out),
             Input::Consensus { via, message } => {

@@ -23,6 +23,9 @@ pub(crate) struct Outcome {
     pub(crate) awaits_randao_reveal: bool,
     /// How long after `timer_start` our beacon node delivered the duty's data.
     pub(crate) fetched_after_ms: Option<u64>,
+    /// The deadlines of the submissions that have no response yet. They may still succeed,
+    /// so the result waits for them.
+    pub(crate) open_submissions: Vec<UnixMillis>,
     /// How many signed objects, such as attestations, the beacon nodes have accepted.
     accepted_count: usize,
     /// How long after `timer_start` the latest of those objects was accepted.
@@ -57,6 +60,10 @@ impl Outcome {
     pub(crate) fn record_accepted(&mut self, count: usize, after_ms: u64) {
         self.accepted_count += count;
         self.accepted_after_ms = Some(after_ms);
+    }
+
+    fn reported_at(&self, spec: &ChainSpec, duty: Duty) -> UnixMillis {
+        self.open_submissions.iter().copied().fold(result_at(spec, duty), UnixMillis::max)
     }
 
     /// Why the duty counts as missed so far, or `None` if it has succeeded for every validator.
@@ -121,6 +128,7 @@ impl Outcomes {
             signers: BTreeSet::new(),
             awaits_randao_reveal: false,
             fetched_after_ms: None,
+            open_submissions: Vec::new(),
             accepted_count: 0,
             accepted_after_ms: None,
             is_reported: false,
@@ -147,7 +155,7 @@ impl Outcomes {
         self.0
             .iter()
             .filter(|(_, outcome)| !outcome.is_reported)
-            .map(|(duty, _)| result_at(spec, *duty))
+            .map(|(duty, outcome)| outcome.reported_at(spec, *duty))
             .min()
     }
 
@@ -158,7 +166,7 @@ impl Outcomes {
         spec: &ChainSpec,
         now: UnixMillis,
     ) -> Vec<DutyEvent> {
-        let finished = self.report(|duty, _| now >= result_at(spec, duty));
+        let finished = self.report(|duty, outcome| now >= outcome.reported_at(spec, duty));
         // A duty may still be submitted late. An epoch and two slots is how many whole slots peers
         // accept an attestation's messages for (see `timing::late_from`).
         self.0.retain(|duty, _| {
@@ -196,7 +204,7 @@ impl Outcomes {
     }
 }
 
-/// When a duty's result is reported: one slot after the duty was due.
+/// When a duty's result is normally reported: one slot after the duty was due.
 fn result_at(spec: &ChainSpec, duty: Duty) -> UnixMillis {
     spec.due(duty).saturating_add(spec.slot_ms())
 }

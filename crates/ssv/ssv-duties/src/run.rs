@@ -113,6 +113,8 @@ pub(crate) struct DutyRunner {
     sync_messages_at: Option<UnixMillis>,
     /// When to request the duty's data from the beacon nodes.
     fetch_at: Option<UnixMillis>,
+    /// When to start a block's consensus if our beacon nodes still haven't produced one.
+    start_without_block_at: Option<UnixMillis>,
     /// The group signatures that are needed to fetch the duty's data: the RANDAO reveal or
     /// selection proofs. The key is the sync subcommittee for a contribution, and 0 otherwise.
     pre_consensus_signatures: BTreeMap<u64, SignatureBytes>,
@@ -182,6 +184,7 @@ impl DutyRunner {
             postponed_selection: postponed,
             sync_messages_at: None,
             fetch_at,
+            start_without_block_at: None,
             pre_consensus_signatures: BTreeMap::new(),
             own_value: None,
             accepted_decision: None,
@@ -224,10 +227,17 @@ impl DutyRunner {
     /// The next time at which [`Self::tick`] has work to do.
     pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
         let select_at = self.postponed_selection.as_ref().map(|selection| selection.until);
-        [select_at, self.sync_messages_at, self.fetch_at, self.leader_check_at, self.round_ends]
-            .into_iter()
-            .flatten()
-            .min()
+        [
+            select_at,
+            self.sync_messages_at,
+            self.fetch_at,
+            self.start_without_block_at,
+            self.leader_check_at,
+            self.round_ends,
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     /// Moves a pending fetch forward to `now`. It's used for the beacon vote once the beacon nodes
@@ -266,6 +276,9 @@ impl DutyRunner {
 
         if take_if_due(&mut self.fetch_at, now) {
             self.fetch(results, context);
+        }
+        if take_if_due(&mut self.start_without_block_at, now) {
+            self.step_consensus(|consensus| consensus.start(None), context);
         }
 
         if take_if_due(&mut self.leader_check_at, now) && self.should_skip_leader(context) {
@@ -454,6 +467,7 @@ impl DutyRunner {
                 Step::Began(round) => {
                     let Context { spec, now, .. } = *context;
                     let RunId { role, slot, .. } = self.id;
+                    self.start_without_block_at = None;
                     self.round_ends = Some(round_end(spec, role, slot, round.get(), now));
                     self.leader_check_at =
                         silent_leader_deadline(spec, role, slot, round).map(|at| at.max(now));

@@ -308,7 +308,7 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// When to report the result of a duty. Returns `None` if it can wait until the duty expires,
     /// which is soon for those kinds.
-    fn report_time(&self, duty: Duty, due: UnixMillis) -> Option<UnixMillis> {
+    pub(super) fn report_time(&self, duty: Duty, due: UnixMillis) -> Option<UnixMillis> {
         let slot_ms = self.spec.slot_ms();
         match duty.kind {
             // Preferences are of no use once the slot has begun, because later bids don't count.

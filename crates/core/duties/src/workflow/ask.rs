@@ -31,7 +31,11 @@ impl<D: DutyProtocol> Workflow<D> {
     pub(super) fn take_first_step(&mut self, duty: Duty, until: UnixMillis, out: &mut Vec<Output>) {
         let slot = duty.slot;
         let query = match duty.kind {
-            DutyKind::Attester => BeaconRequest::AttestationData { slot },
+            DutyKind::Attester => {
+                let query = BeaconRequest::AttestationData { slot };
+                let until = self.fetch_deadline(duty);
+                return out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
+            }
             DutyKind::SyncMessage => BeaconRequest::HeadRoot { slot },
             DutyKind::PayloadAttestation => BeaconRequest::PayloadStatus { slot },
             DutyKind::ProposerPreferences => {
@@ -43,7 +47,7 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             DutyKind::BuilderAuth => return self.sign_builder_requests(duty, out),
             DutyKind::Proposer => return self.ask_for_block(slot, out),
-            DutyKind::Aggregator => return self.ask_for_aggregates(duty, until, out),
+            DutyKind::Aggregator => return self.ask_for_aggregates(duty, out),
             DutyKind::SyncContribution => return self.ask_for_contributions(duty, until, out),
             // The RANDAO reveal is signed just before a proposal, so this is the time to resend the
             // fee recipient. A beacon node that was restarted in this epoch has lost it.
@@ -57,6 +61,13 @@ impl<D: DutyProtocol> Workflow<D> {
             _ => return self.sign_at_once(duty, out),
         };
         out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
+    }
+
+    /// The deadline for the data of a duty that lasts a whole epoch. The request ends when the
+    /// duty's result is reported, so that a miss can name the beacon node's refusal.
+    fn fetch_deadline(&self, duty: Duty) -> UnixMillis {
+        let reported_at = self.report_time(duty, self.spec.due(duty)).unwrap_or_default();
+        reported_at.max(self.spec.slot_start(self.current_slot.next()))
     }
 
     /// Asks the signer for a duty that needs neither data from the beacon node nor consensus.
@@ -140,7 +151,14 @@ impl<D: DutyProtocol> Workflow<D> {
             Err(_) if matches!(active.own_chain_view, ChainView::Failed) => {}
             Err(failure) => {
                 active.own_chain_view = ChainView::Failed;
+                let is_undecided = active.agreed_attestation_data.is_none();
                 self.record_fetch_error(duty, "attestation data", failure, out);
+
+                // A late attestation still earns most of its reward.
+                if is_undecided && let Some(until) = self.protocol.duty_deadline(&self.spec, duty) {
+                    let query = BeaconRequest::AttestationData { slot };
+                    out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
+                }
             }
         }
 
@@ -292,7 +310,8 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// Requests aggregates for the attestation data that the operators agreed on in this slot. If
     /// they haven't agreed yet, it records an error, and is called again once they have.
-    fn ask_for_aggregates(&mut self, duty: Duty, until: UnixMillis, out: &mut Vec<Output>) {
+    fn ask_for_aggregates(&mut self, duty: Duty, out: &mut Vec<Output>) {
+        let until = self.fetch_deadline(duty);
         let attester_duty = self.active_duties.get(&Duty::attester(duty.slot));
         let agreed_data = attester_duty.and_then(|active| active.agreed_attestation_data);
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
@@ -323,7 +342,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let until =
             self.protocol.duty_deadline(&self.spec, duty).unwrap_or_else(|| self.spec.due(duty));
         match duty.kind {
-            DutyKind::Aggregator => self.ask_for_aggregates(duty, until, out),
+            DutyKind::Aggregator => self.ask_for_aggregates(duty, out),
             _ => self.ask_for_contributions(duty, until, out),
         }
     }

@@ -355,7 +355,7 @@ impl<D: DutyProtocol> Workflow<D> {
             }
         }
         self.request_within_slot(
-            self.current_slot,
+            self.current_slot.max(duty.slot),
             BeaconRequest::Announce(Announcement::Attesters(attesters)),
             out,
         );

@@ -124,6 +124,20 @@ impl<D: DutyProtocol> Workflow<D> {
         if duty.kind == DutyKind::ProposerPreferences {
             self.resend_preferences_if_next_slot(duty.slot, out);
         }
+        if self.report_time(duty, self.spec.due(duty)).is_some_and(|at| at < now) {
+            self.report_unless_submitting(duty, out);
+        }
+    }
+
+    /// Reports a duty's result, unless its submission is still being retried and may succeed.
+    pub(super) fn report_unless_submitting(&mut self, duty: Duty, out: &mut Vec<Output>) {
+        let is_submitting = self.active_duties.get(&duty).is_some_and(|active| {
+            let progress = &active.progress;
+            progress.combined_count > progress.accepted_count && progress.submit_error.is_none()
+        });
+        if !is_submitting || !needs_submission(duty.kind) {
+            self.report_result(duty, out);
+        }
     }
 
     /// Explains why a preparation didn't produce its group signatures in time, or returns `None` if

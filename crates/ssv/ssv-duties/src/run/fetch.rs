@@ -16,7 +16,7 @@ use hearth_types::{AggregateAndProof, ChainSpec, ContributionAndProof, PayloadSt
 use super::{Context, DutyRunner, SlotResults};
 use crate::output::Output;
 use crate::task::Task;
-use crate::timing::next_preferences_review;
+use crate::timing::{next_preferences_review, round_end};
 use crate::value::ConsensusValue;
 
 impl DutyRunner {
@@ -68,9 +68,12 @@ impl DutyRunner {
         let timeout_slots = 1;
         self.request_from_beacon(query, timeout_slots, context);
 
-        // A block's first round begins when we have the block. All other rounds follow the clock,
-        // whatever our beacon node does.
-        if !matches!(self.task, Task::Block(_)) {
+        // A block's first round begins when we have the block. But if the request is still being
+        // retried after a round's time, the others may need our vote for the next leader. All other
+        // rounds follow the clock, whatever our beacon node does.
+        if matches!(self.task, Task::Block(_)) {
+            self.start_without_block_at = Some(round_end(context.spec, self.id.role, slot, 1, now));
+        } else {
             self.step_consensus(|consensus| consensus.start(None), context);
         }
     }

@@ -5,12 +5,12 @@
 use std::sync::Arc;
 
 use hearth_duties::{
-    Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, SignerSamples,
-    Stage,
+    Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, RequestWithDeadline,
+    SignedDuty, SignerSamples, Stage,
 };
 use hearth_types::{
-    Duty, DutyKind, Epoch, Proposal, ShareIndex, SignatureBytes, SignedObject, is_aggregator,
-    is_sync_aggregator,
+    ChainSpec, Duty, DutyKind, Epoch, Proposal, ShareIndex, SignatureBytes, SignedObject,
+    is_aggregator, is_sync_aggregator,
 };
 
 use super::{Context, DutyRunner};
@@ -211,17 +211,31 @@ impl DutyRunner {
 
     /// Reports the duty as fully signed, and sends it to the beacon nodes.
     pub(super) fn submit(&self, duty: Duty, finished: SignedDuty, context: &mut Context<'_>) {
+        // A refusal that we expect isn't retried for long, because the result waits for it.
+        let slot_ms = context.spec.slot_ms();
+        let expects_refusal = self.expects_refusal(context.spec);
+        let timeout_ms =
+            if expects_refusal { slot_ms / 12 } else { SUBMISSION_TIMEOUT_SLOTS * slot_ms };
+        let until = context.now.saturating_add(timeout_ms);
+
         if let Some(outcome) = context.outcomes.get_mut(duty) {
             outcome.record_stage(Stage::Submit, None);
+            outcome.open_submissions.push(until);
             let validators = finished.count();
             let after_ms = outcome.start_timer_and_elapsed_ms(context.now);
             context.out.push(Output::Report(DutyEvent::Completed { duty, validators, after_ms }));
         }
-        self.request_from_beacon(
-            BeaconRequest::Submit { duty, finished },
-            SUBMISSION_TIMEOUT_SLOTS,
-            context,
-        );
+        let query = BeaconRequest::Submit { duty, finished };
+        context
+            .out
+            .push(Output::BeaconRequest(Some(self.id), RequestWithDeadline { query, until }));
+    }
+
+    /// Our beacon node can only unblind another operator's block if a builder made it, so an error
+    /// isn't a failure. The chain shows whether the operator with the payload published it.
+    fn expects_refusal(&self, spec: &ChainSpec) -> bool {
+        let is_blinded = matches!(&self.accepted_decision, Some(ConsensusValue::Block(agreed, _)) if agreed.blinded);
+        is_blinded && self.own_block().is_none() && !spec.is_gloas(self.id.slot)
     }
 
     /// Submits a signed payload envelope. This doesn't depend on our own submission of the block,
@@ -249,14 +263,15 @@ impl DutyRunner {
             self.record_preferences_submission(answer.is_ok(), context);
         }
 
-        // Our beacon node can only unblind another operator's block if a builder made it, so an
-        // error isn't a failure. The chain shows whether the operator with the payload published
-        // it.
-        let is_blinded = matches!(&self.accepted_decision, Some(ConsensusValue::Block(agreed, _)) if agreed.blinded);
-        let is_error_expected =
-            is_blinded && self.own_block().is_none() && !context.spec.is_gloas(duty.slot);
+        if let Some(outcome) = context.outcomes.get_mut(duty)
+            && !outcome.open_submissions.is_empty()
+        {
+            // Responses can overtake each other, so this keeps the latest deadlines.
+            outcome.open_submissions.remove(0);
+        }
+
         if let Err(failure) = answer
-            && !is_error_expected
+            && !self.expects_refusal(context.spec)
         {
             if let Some(outcome) = context.outcomes.get_mut(duty) {
                 outcome.record_stage(Stage::Submit, Some(failure.to_string()));
