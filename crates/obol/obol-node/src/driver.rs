@@ -42,7 +42,7 @@ use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{
     ClusterEvent, ClusterStatusSender, SigningObstacle, StatusEvent, ViewPart,
 };
-use hearth_monitor::{NodeEvent, Observer};
+use hearth_monitor::{NodeEvent, Observer, log_duty_event};
 use hearth_obol::wire::notes::NoteContradiction;
 use hearth_obol::wire::payload_exchange::PAYLOAD_PROTOCOL;
 use hearth_obol::wire::priority::PRIORITY_PROTOCOL;
@@ -794,77 +794,5 @@ impl Driver {
     /// Passes an event to the program that hosts this cluster.
     pub(crate) fn observe(&self, event: &NodeEvent) {
         self.observer.observe(clock::now(), self.local.cluster_id(), event);
-    }
-}
-
-/// Logs events that matter to the owner at `info` or above, and all others at `debug`.
-fn log_duty_event(report: &DutyEvent) {
-    match report {
-        DutyEvent::Decided { duty, round, leader, after_ms } => {
-            tracing::debug!(%duty, %round, %leader, after_ms, "decided");
-        }
-        DutyEvent::Signed { duty, validators, after_ms } => {
-            tracing::debug!(%duty, validators, after_ms, "signed")
-        }
-        DutyEvent::Completed { duty, validators, after_ms } => {
-            tracing::debug!(%duty, validators, after_ms, "group signatures complete")
-        }
-        DutyEvent::Submitted { duty, validators, after_ms } => {
-            tracing::info!(%duty, validators, after_ms, "submitted to beacon node");
-        }
-        DutyEvent::Refused { duty, validator, reason } => {
-            tracing::warn!(%duty, validator = %validator.abbreviated(), reason, "not signed");
-        }
-        DutyEvent::PrepareWithheld { duty, leader, reason } => {
-            tracing::warn!(%duty, %leader, reason, "proposal not supported, withholding PREPARE");
-        }
-        DutyEvent::Equivocated { operator, duty, .. } => {
-            tracing::error!(peer = %operator, %duty, "peer equivocated");
-        }
-        DutyEvent::Misbehaved { operator, reason } => {
-            tracing::warn!(peer = %operator, reason, "rejected message")
-        }
-        DutyEvent::Finished { duty, validators, failure: Some(failure), .. } => {
-            let validators = validators.len();
-            tracing::warn!(
-                %duty,
-                validators,
-                code = failure.code.name(),
-                reason = failure.detail,
-                "duty missed"
-            );
-        }
-        DutyEvent::Finished { duty, signers, .. } => {
-            tracing::debug!(%duty, signers = signers.len(), "duty done")
-        }
-        DutyEvent::PreferencesMissing { duty } => {
-            tracing::warn!(%duty, "no proposer preferences for upcoming block")
-        }
-        DutyEvent::WrongFeeRecipient { duty, paid, expected } => {
-            tracing::warn!(%duty, %paid, %expected, "block paid wrong fee recipient")
-        }
-        DutyEvent::OtherPreferences { duty, operator, reason, .. } => {
-            tracing::warn!(
-                %duty,
-                peer = %operator,
-                reason,
-                "peer signed other proposer preferences"
-            );
-        }
-        DutyEvent::BuildersNotNotified { validators } => {
-            tracing::warn!(validators, "too few signed validator registrations, not using builders")
-        }
-        DutyEvent::Leaving { validator, signers, stage } => {
-            let operators: Vec<u8> = signers.iter().map(|share| share.get()).collect();
-            tracing::info!(
-                validator = %validator.abbreviated(),
-                ?operators,
-                ?stage,
-                "operators signed a voluntary exit"
-            );
-        }
-        DutyEvent::ChainTrouble { about, failure } => {
-            tracing::warn!(about, %failure, "beacon node request failed")
-        }
     }
 }

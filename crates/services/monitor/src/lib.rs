@@ -8,6 +8,7 @@
 //! ```text
 //! services       the shared services that the node gives to each runner
 //! observer       runners' events, for the log, the metrics and the demo
+//! duty_log       the log lines about duties
 //! status         the task that owns the status view, and the events that it receives
 //! absences       coordinates planned downtime across all clusters
 //! registrations  finds out whether other operators are running a cluster's validators
@@ -30,6 +31,7 @@ mod alert_store;
 pub mod channels;
 pub mod checks;
 pub mod diversity;
+mod duty_log;
 #[doc(hidden)]
 pub mod fuzz;
 pub mod inclusion;
@@ -44,6 +46,7 @@ mod services;
 pub mod status;
 pub mod watch_list;
 
+pub use duty_log::log_duty_event;
 pub use observer::{NodeEvent, Observer};
 pub use services::{ClusterHost, Services};
 

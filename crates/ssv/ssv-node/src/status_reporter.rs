@@ -11,13 +11,12 @@ use std::time::Instant;
 use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
 use hearth_api::feature::Feature;
 use hearth_api::ssv_operator::{OperatorRecord, OperatorTerms, SsvOperatorView};
-use hearth_duties::DutyEvent;
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{
     ClusterEvent, ClusterStatusSender, Membership, SigningObstacle, StatusEvent, StatusSender,
 };
-use hearth_monitor::{ClusterHost, NodeEvent, Observer};
+use hearth_monitor::{ClusterHost, NodeEvent, Observer, log_duty_event};
 use hearth_ssv_duties::{Committee, CommitteeId};
 use hearth_ssv_gossip::{Status, Subnets};
 use hearth_text::{listed, text};
@@ -388,42 +387,4 @@ fn validator_details(committee: &Committee) -> Vec<ValidatorDetail> {
         exit: None,
     });
     details.collect()
-}
-
-fn log_duty_event(report: &DutyEvent) {
-    match report {
-        DutyEvent::Submitted { duty, validators, after_ms } => {
-            tracing::info!(%duty, validators, after_ms, "submitted to beacon node")
-        }
-        DutyEvent::Finished { duty, failure: Some(failure), .. } => {
-            tracing::warn!(%duty, reason = failure.detail, "duty missed")
-        }
-        DutyEvent::Refused { duty, validator, reason } => {
-            tracing::warn!(%duty, %validator, reason, "not signed")
-        }
-        DutyEvent::PrepareWithheld { duty, leader, reason } => {
-            tracing::warn!(%duty, %leader, reason, "proposal not supported, withholding PREPARE")
-        }
-        DutyEvent::Misbehaved { operator, reason } => {
-            tracing::warn!(peer = %operator, reason, "rejected message")
-        }
-        DutyEvent::PreferencesMissing { duty } => {
-            tracing::warn!(%duty, "no proposer preferences for upcoming block")
-        }
-        DutyEvent::WrongFeeRecipient { duty, paid, expected } => {
-            tracing::warn!(%duty, %paid, %expected, "block paid wrong fee recipient")
-        }
-        DutyEvent::OtherPreferences { duty, operator, reason, .. } => {
-            tracing::warn!(
-                %duty,
-                peer = %operator,
-                reason,
-                "peer signed other proposer preferences"
-            )
-        }
-        DutyEvent::ChainTrouble { about, failure } => {
-            tracing::warn!(about, %failure, "beacon node request failed")
-        }
-        other => tracing::debug!(?other, "duty progressed"),
-    }
 }
