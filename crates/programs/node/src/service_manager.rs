@@ -38,7 +38,7 @@ pub(crate) fn report_start() {
     notify(&State::Started);
 }
 
-/// Whether every cluster's duty loop is making progress, and the node's status is still being
+/// Whether every runner's duty loop is making progress, and the node's status is still being
 /// updated.
 fn is_responsive(task_monitor: &TaskMonitor, watcher: &mut Watcher) -> bool {
     let view_age = clock::now().get().saturating_sub(watcher.current().at_ms);

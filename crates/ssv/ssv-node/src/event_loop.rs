@@ -8,7 +8,7 @@ use std::time::Duration;
 use hearth_beacon::{BeaconNodes, BlockReadRequest};
 use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::status::ClusterEvent;
-use hearth_runtime::{DriverError, TaskMonitor};
+use hearth_runtime::{DriverError, LoopMonitor, TaskMonitor};
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
 use hearth_ssv_duties::{Committee, CommitteeId, Input, Output};
@@ -46,19 +46,31 @@ pub(crate) struct EventLoop {
 
 impl EventLoop {
     /// Runs until the node stops or a component fails, and then closes the signing history.
-    pub(crate) fn run(mut self, mut operator: Operator, queue: &Queue) -> Result<(), DriverError> {
-        let outcome = self.serve(&mut operator, queue);
+    /// `watchdog` is told of each iteration, so that a node whose loop hangs is restarted.
+    pub(crate) fn run(
+        mut self,
+        mut operator: Operator,
+        queue: &Queue,
+        watchdog: &LoopMonitor,
+    ) -> Result<(), DriverError> {
+        let outcome = self.serve(&mut operator, queue, watchdog);
         operator.close();
         outcome
     }
 
-    fn serve(&mut self, operator: &mut Operator, queue: &Queue) -> Result<(), DriverError> {
+    fn serve(
+        &mut self,
+        operator: &mut Operator,
+        queue: &Queue,
+        watchdog: &LoopMonitor,
+    ) -> Result<(), DriverError> {
         let mut peers = self.gossip.status();
         // The operator's state only changes in `refresh_conditions`, which counts its full runs.
         // This is the count that the status view last showed. `None` forces an update.
         let mut shown_refresh = None;
 
         loop {
+            watchdog.beat();
             match next_event(operator, queue) {
                 Event::Input(input) => operator.step(input, self)?,
                 Event::Roster(roster) => {

@@ -275,7 +275,7 @@ impl OpenOperator {
             // Dropping these would end their tasks.
             let _kept = (tasks, ceremonies);
             run_threads(
-                move || event_loop.run(operator, &queue),
+                move || event_loop.run(operator, &queue, &task_monitor.monitor_loop()),
                 subscriber,
                 reader,
                 &runner_monitor,

@@ -207,11 +207,12 @@ async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_executio
         Control { runners: vec![Arc::new(Controlled(started))], ..Control::from(stop.clone()) };
     let installation = Installation::at(folder.path().join("state"));
     let at = home.clone();
+    let task_monitor = TaskMonitor::default();
+    let loops = task_monitor.clone();
     let node = tokio::spawn(async move {
         let observer = Arc::new(|_, _, _: &NodeEvent| {});
         let pause = |_: u32| Duration::from_hours(24);
-        run_with(&at, settings, installation, observer, control, &pause, TaskMonitor::default())
-            .await
+        run_with(&at, settings, installation, observer, control, &pause, task_monitor).await
     });
     let other = runs.recv().await.unwrap();
     let mut window = Client::connect(&home, Role::Window).await.unwrap();
@@ -232,6 +233,17 @@ async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_executio
         .await
         .unwrap();
     await_view(&mut window, |view| view.node.ssv_operator.is_some()).await;
+
+    // The operator has this node's only duty loop. While it's idle, the watchdog sees its heartbeat
+    // grow old, and then start again.
+    for is_recent in [false, true] {
+        let watching = async {
+            while loops.all_progressed_within(Duration::from_millis(100)) != is_recent {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_mins(1), watching).await.expect("a heartbeat");
+    }
 
     assert!(!other.stop.is_cancelled());
     stop.cancel();
