@@ -180,6 +180,7 @@ impl CommitteeWork {
             slot <= block.saturating_add(OWNER_EVENT_DELAY_SLOTS + OWNER_EVENT_LIFETIME_SLOTS)
         });
 
+        self.repeat_fee_recipients(step, out);
         self.watch_preferences(step, out);
         self.begin_duties(step, out);
         self.follow_chain(step, out);

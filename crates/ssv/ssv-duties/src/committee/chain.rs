@@ -8,6 +8,7 @@ use hearth_types::{Duty, DutyKind};
 
 use super::{CommitteeWork, StepContext};
 use crate::output::Output;
+use crate::task::ValidatorId;
 
 /// Queues requests to the beacon nodes that belong to no particular run, with a timeout of one
 /// slot.
@@ -63,9 +64,7 @@ impl CommitteeWork {
 
         let mut announcements = Vec::new();
         match response {
-            BeaconResponse::Validators(Ok(records)) => {
-                announcements = self.update_validators(records, step, out);
-            }
+            BeaconResponse::Validators(Ok(records)) => self.update_validators(records, step, out),
             BeaconResponse::AttesterDuties { duties: Ok(duties), .. } => {
                 // We only learn which attesters are aggregators when it's too late to subscribe to
                 // their subnets. So every attester subscribes as an aggregator.
@@ -96,13 +95,13 @@ impl CommitteeWork {
         send_requests(step, announcements.into_iter().map(BeaconRequest::Announce), out);
     }
 
-    /// Stores the validators' state on the chain. Returns what to tell the beacon nodes about them.
+    /// Stores the validators' state on the chain, and sends their fee recipients.
     fn update_validators(
         &mut self,
         mut records: Vec<ValidatorRecord>,
         step: StepContext<'_>,
         out: &mut Vec<Output>,
-    ) -> Vec<Announcement> {
+    ) {
         let StepContext { spec, slot, .. } = step;
         let validators = &self.committee.validators;
         records.retain(|record| validators.contains_key(&record.pubkey));
@@ -116,20 +115,45 @@ impl CommitteeWork {
             .map(|record| (record.pubkey, record.index))
             .collect();
 
-        let mut announcements = Vec::new();
-        if !records.is_empty() {
-            let fee_recipients = records.iter().filter_map(|record| {
-                Some((record.index, validators.get(&record.pubkey)?.fee_recipient))
-            });
-            announcements.push(Announcement::FeeRecipients(fee_recipients.collect()));
-        }
-        if !self.registrations.is_empty() && !spec.is_gloas(slot) {
-            let registrations = self.registrations.values().cloned().collect();
-            announcements.push(Announcement::Registrations(registrations));
+        let known: Vec<_> = records.iter().map(|record| (record.pubkey, record.index)).collect();
+        self.announce_fee_recipients(&known, step, out);
+        out.push(Output::Validators(records));
+    }
+
+    /// Sends the fee recipients for this slot's and the next slot's block again, because a beacon
+    /// node forgets them when it restarts. It prepares a payload during the slot before the block.
+    pub(super) fn repeat_fee_recipients(&self, step: StepContext<'_>, out: &mut Vec<Output>) {
+        let slots = [step.slot, step.slot.next()].into_iter();
+        let mut proposers: Vec<_> =
+            slots.filter_map(|slot| self.started_proposer(step.spec, slot)).collect();
+        proposers.dedup();
+        self.announce_fee_recipients(&proposers, step, out);
+    }
+
+    /// Sends these validators' fee recipients to the beacon nodes. Before Gloas, it also sends
+    /// their builder registrations.
+    fn announce_fee_recipients(
+        &self,
+        validators: &[ValidatorId],
+        step: StepContext<'_>,
+        out: &mut Vec<Output>,
+    ) {
+        let mut recipients = Vec::new();
+        let mut registrations = Vec::new();
+        for (validator, index) in validators {
+            let Some(member) = self.committee.validators.get(validator) else { continue };
+            recipients.push((*index, member.fee_recipient));
+            registrations.extend(self.registrations.get(validator).cloned());
         }
 
-        out.push(Output::Validators(records));
-        announcements
+        let mut announcements = Vec::new();
+        if !recipients.is_empty() {
+            announcements.push(Announcement::FeeRecipients(recipients));
+        }
+        if !registrations.is_empty() && !step.spec.is_gloas(step.slot) {
+            announcements.push(Announcement::Registrations(registrations));
+        }
+        send_requests(step, announcements.into_iter().map(BeaconRequest::Announce), out);
     }
 
     /// Stores any signed builder registrations that `outputs` send to the beacon nodes, so that

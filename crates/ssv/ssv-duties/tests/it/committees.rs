@@ -17,7 +17,12 @@ use hearth_types::{
 use crate::keys::RECIPIENT;
 use crate::world::{FIRST, IN_SYNC, Program, World};
 
-fn world(fork: ForkName, operators: usize, validators: usize, duties: fn(Chain) -> Chain) -> World {
+pub(crate) fn world(
+    fork: ForkName,
+    operators: usize,
+    validators: usize,
+    duties: fn(Chain) -> Chain,
+) -> World {
     // Registrations and exits are signed for earlier forks.
     let of_fork = |name| chain_spec(name, 4).forks.forks()[0];
     let mut spec = chain_spec(fork, 4);

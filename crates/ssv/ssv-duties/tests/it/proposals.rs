@@ -1,11 +1,12 @@
-//! Gloas blocks and their payloads on the way to the chain. The operator at position
-//! `slot % operators` leads the first round.
+//! Blocks and their payloads on the way to the chain. The operator at position `slot % operators`
+//! leads the first round.
 
-use hearth_duties::DutyEvent;
+use hearth_duties::{Announcement, DutyEvent};
 use hearth_sim::chain::{BeaconNodeId, Chain};
 use hearth_testkit::{Uplink, chain_spec, seeds};
-use hearth_types::{BlockSizes, Duty, DutyKind, ExecutionAddress, ForkName, Slot};
+use hearth_types::{BlockSizes, Duty, DutyKind, ExecutionAddress, ForkName, Slot, ValidatorIndex};
 
+use crate::committees::world;
 use crate::keys::RECIPIENT;
 use crate::world::{FIRST, World};
 
@@ -91,4 +92,29 @@ fn block_that_pays_the_wrong_address_is_only_proposed_in_the_second_round() {
         assert_eq!(decided_round(&world, BLOCK), Some(round), "{restarted:?}");
         assert_eq!(world.chain.paid_in(Slot::new(BLOCK)), Some(paid), "{restarted:?}");
     }
+}
+
+#[test]
+fn fee_recipient_and_registration_are_sent_again_before_a_block() {
+    // The validator registers in slot 40, and proposes in the last slot of that epoch.
+    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain.with_blocks_every(43));
+    world.run_to(41);
+    world.announced.clear();
+    world.run_to(44);
+
+    let mut recipient_times = Vec::new();
+    let mut registration_times = Vec::new();
+    for (_, at, announcement) in world.announced.iter().filter(|(program, ..)| *program == 0) {
+        match announcement {
+            Announcement::FeeRecipients(recipients) => {
+                assert_eq!(*recipients, [(ValidatorIndex::new(0), RECIPIENT)]);
+                recipient_times.push(*at);
+            }
+            Announcement::Registrations(_) => registration_times.push(*at),
+            _ => {}
+        }
+    }
+    let expected = [42, 43].map(|slot| world.spec.slot_start(Slot::new(slot)));
+    assert_eq!(recipient_times, expected);
+    assert_eq!(registration_times, expected);
 }

@@ -103,6 +103,8 @@ pub(crate) struct World {
     pub(crate) of_gloas: Vec<SignedDuty>,
     /// Builders in each request for a block.
     pub(crate) asked_builders: Vec<(Slot, Vec<BuilderPreferences>)>,
+    /// What each program has announced to its beacon node, and when.
+    pub(crate) announced: Vec<(usize, UnixMillis, Announcement)>,
     /// Programs that have noticed another one with their key.
     pub(crate) copies: BTreeSet<usize>,
     /// All messages that were sent.
@@ -183,6 +185,7 @@ impl World {
             reports: Vec::new(),
             of_gloas: Vec::new(),
             asked_builders: Vec::new(),
+            announced: Vec::new(),
             copies: BTreeSet::new(),
             log: Vec::new(),
             travelling: BTreeMap::new(),
@@ -546,6 +549,9 @@ impl World {
             }
             if let BeaconRequest::Block { slot, builders, .. } = &query {
                 self.asked_builders.push((*slot, builders.clone()));
+            }
+            if let BeaconRequest::Announce(announcement) = &query {
+                self.announced.push((number, self.now, announcement.clone()));
             }
             let mut response = answer(&mut self.chain, view, self.now, query, &mut self.of_gloas);
             if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
