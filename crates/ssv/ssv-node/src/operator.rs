@@ -26,7 +26,9 @@ use hearth_signer_process::{
 };
 use hearth_slashing::SigningGate;
 use hearth_ssv_duties::wire::SignedSsvMessage;
-use hearth_ssv_duties::{Committee, CommitteeId, Input, OperatorConfig, Output, Workflow};
+use hearth_ssv_duties::{
+    Committee, CommitteeId, Input, OperatorConfig, Output, SigningJob, Workflow,
+};
 use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
 use history::Decisions;
 pub use resume::ResumeError;
@@ -76,6 +78,8 @@ pub struct Operator {
     decisions: Decisions,
     /// The search for our validators' attestations in the chain's blocks.
     block_reads: BlockReads,
+    /// A decided block that can't be signed until that search has reported on its proposer.
+    waiting_block: Option<(CommitteeId, SigningJob)>,
 }
 
 impl Operator {
@@ -103,6 +107,7 @@ impl Operator {
             stopped_validators: opened.stopped,
             decisions: Decisions::default(),
             block_reads: BlockReads::default(),
+            waiting_block: None,
         })
     }
 
@@ -118,6 +123,7 @@ impl Operator {
     /// Applies an input, and then every input that follows from it without waiting.
     pub fn step(&mut self, input: Input, env: &mut impl Environment) -> Result<(), DriverError> {
         self.refresh_conditions(env)?;
+        self.sign_waiting_block(env)?;
         match input {
             // Don't start attesting early if a key share's doppelganger protection may be about to
             // end.
@@ -172,6 +178,11 @@ impl Operator {
         env: &mut impl Environment,
     ) -> Result<Option<Input>, DriverError> {
         match output {
+            Output::Sign(job)
+                if self.waiting_block.is_none() && self.should_block_wait(&job, env) =>
+            {
+                self.waiting_block = Some((committee, job));
+            }
             Output::Sign(job) => {
                 let signatures = self.sign(&job)?;
                 return Ok(Some(Input::Signed(committee, job, signatures)));

@@ -3,10 +3,13 @@
 
 use std::ops::Range;
 
+use hearth_duties::DutyEvent;
+use hearth_signer_process::Export;
 use hearth_slashing::DoppelgangerWait::{self, AttestedWhileOff, Confirmed, Suspected};
 use hearth_slashing::SigningReadiness;
 use hearth_testkit::{chain_spec, seeds};
-use hearth_types::{AttestationData, Epoch, ForkName, Root, Slot, ValidatorIndex};
+use hearth_types::{AttestationData, DutyKind, Epoch, ForkName, Root, Slot, ValidatorIndex};
+use hearth_world::clients::{Clients, Route, RouteFault};
 use rand::RngExt as _;
 
 use crate::world::{IN_SYNC, World};
@@ -119,6 +122,47 @@ fn restarts_during_two_successive_duties_of_a_validator_lose_the_second() {
     restart(&mut world, 0, 17..18);
     restart(&mut world, 1, 22..23);
     assert_eq!(missed(&mut world, ValidatorIndex::new(1), 4..8), [5]);
+}
+
+#[test]
+fn block_after_a_lost_epoch_waits_for_the_chain_to_show_the_silence() {
+    let slow = RouteFault::Slow(1_000);
+    for (blocks, has_old_client, is_signed) in
+        [(slow, false, true), (slow, true, false), (RouteFault::Fails, false, false)]
+    {
+        let spec = chain_spec(ForkName::Fulu, 4);
+        let mut world = World::new(1, spec, 4, 1, |chain| chain.with_blocks_every(20));
+        world.run_to(16);
+        for program in &mut world.programs {
+            let clients = Clients::default().with(Route::Blocks, blocks);
+            program.clients = clients.with(Route::DutyData, RouteFault::Fails);
+        }
+        if has_old_client {
+            // Its attestation reaches the chain so late that only the read in slot 20 finds it.
+            world.run_until(world.spec.slot_start(Slot::new(20)).saturating_sub(100));
+            let slot = world.chain.duty(BRIDGED, Epoch::new(4)).unwrap().slot;
+            let data = world.chain.attestation_data(slot).unwrap();
+            world.chain.add_foreign_vote(BRIDGED, data);
+        }
+        world.run_to(20);
+        for program in &mut world.programs {
+            program.clients.faults.remove(&Route::DutyData);
+        }
+        world.run_to(22);
+
+        let case = format!("{blocks:?}, old client: {has_old_client}");
+        assert_eq!(world.chain.has_proposal(Slot::new(20)), is_signed, "{case}");
+        let refusals = world.reports.iter().filter(|report| {
+            matches!(report, DutyEvent::Refused { duty, .. } if duty.kind == DutyKind::Proposer)
+        });
+        assert_eq!(refusals.count(), if is_signed { 0 } else { 4 }, "{case}");
+
+        // The decision enters the history whether or not the block was signed.
+        let operator = &mut world.programs[0].operator.as_mut().unwrap().real;
+        let history = operator.call_signer(Export { complete: true }).unwrap().unwrap().data;
+        let recorded = history[0].signed_blocks.iter().map(|block| block.slot);
+        assert_eq!(recorded.max(), Some(Slot::new(20)), "{case}");
+    }
 }
 
 /// Four operators that have signed for these validators until the end of epoch 3.

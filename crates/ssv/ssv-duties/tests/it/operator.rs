@@ -44,6 +44,8 @@ pub(crate) struct Operator {
     pub(crate) frozen_head: Option<Slot>,
     /// Number of the committees whose topics it has.
     committees: usize,
+    /// Messages that the signer has been asked for.
+    asked: BTreeMap<SigningRoot, Signable>,
     spec: Arc<ChainSpec>,
     pub(crate) real: operator::Operator,
 }
@@ -115,6 +117,7 @@ impl Operator {
             is_alone: false,
             frozen_head: None,
             committees: 0,
+            asked: BTreeMap::new(),
             spec: Arc::clone(spec),
             real: operator::Operator::new(Arc::clone(spec), config, signer, opened, in_use, now)
                 .unwrap(),
@@ -132,7 +135,9 @@ impl Operator {
         news: News,
         beacon: impl FnMut(BeaconRequest) -> (BeaconResponse, u64),
     ) -> Effects {
-        let Self { spec, marker, contested, is_alone, frozen_head, committees, real, .. } = self;
+        let Self {
+            spec, marker, contested, is_alone, frozen_head, committees, asked, real, ..
+        } = self;
         let mut env = TestEnvironment {
             spec,
             now,
@@ -142,7 +147,7 @@ impl Operator {
             is_alone: *is_alone,
             frozen_head: *frozen_head,
             committees,
-            asked: Default::default(),
+            asked,
             effects: Default::default(),
         };
         match news {
@@ -165,8 +170,7 @@ struct TestEnvironment<'a, B> {
     is_alone: bool,
     frozen_head: Option<Slot>,
     committees: &'a mut usize,
-    /// Messages that the signer has been asked for.
-    asked: BTreeMap<SigningRoot, Signable>,
+    asked: &'a mut BTreeMap<SigningRoot, Signable>,
     effects: Effects,
 }
 

@@ -10,9 +10,10 @@ use std::sync::Arc;
 use hearth_beacon::{
     AttestationQuery, AttestationReport, BlockReadResponse, BlockReadSchedule, SearchDepth,
 };
+use hearth_duties::Signable;
 use hearth_runtime::DriverError;
 use hearth_slashing::SigningReadiness;
-use hearth_ssv_duties::Input;
+use hearth_ssv_duties::{Input, SigningJob};
 use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
 
 use super::{Environment, Operator};
@@ -86,27 +87,52 @@ impl Operator {
         }
         self.block_reads.pending_report = Some(report);
         self.store_pending_report()?;
+        self.refresh_conditions(env)?;
 
-        // Start the attestation duty that was waiting for this report. `step` also calls
-        // `refresh_conditions`.
-        match self.block_reads.postponed_attestation_slot.take() {
-            Some(slot) => self.step(Input::BlockArrived(slot), env),
-            None => self.refresh_conditions(env),
+        // Continue with the duties that were waiting for this report.
+        self.sign_waiting_block(env)?;
+        if let Some(slot) = self.block_reads.postponed_attestation_slot.take() {
+            self.step(Input::BlockArrived(slot), env)?;
         }
+        Ok(())
     }
 
     /// Whether a report may arrive in time to let a key share attest in this slot. That isn't the
     /// case after a failed read, because the next read would come too late.
     pub(super) fn should_wait_for_report(&self, slot: Slot) -> bool {
-        let epoch = self.spec.epoch_of(slot);
-        // `attested: false` means that the gate is only waiting for reports on past epochs.
-        let lacks_report = |validator| {
-            self.gate.readiness_of(&validator, epoch)
-                == SigningReadiness::Watching { attested: false }
-        };
         self.block_reads.is_urgent
             && self.block_reads.failure.is_none()
-            && self.workflow.attesters(slot).any(lacks_report)
+            && self.workflow.attesters(slot).any(|validator| self.lacks_report(&validator, slot))
+    }
+
+    /// Whether this job is for the current slot's block, and its proposer only lacks a report. The
+    /// read for an epoch's first slot can't begin before that slot, so consensus may be faster.
+    pub(super) fn should_block_wait(&self, job: &SigningJob, env: &impl Environment) -> bool {
+        job.slot() == self.slot(env)
+            && job.messages().any(|(validator, message)| {
+                matches!(message, Signable::Block(_)) && self.lacks_report(&validator, job.slot())
+            })
+    }
+
+    /// Signs or refuses the waiting block, with all the usual checks, once its wait is over.
+    pub(super) fn sign_waiting_block(
+        &mut self,
+        env: &mut impl Environment,
+    ) -> Result<(), DriverError> {
+        if self.waiting_block.as_ref().is_some_and(|(_, job)| self.should_block_wait(job, env)) {
+            return Ok(());
+        }
+        let Some((committee, job)) = self.waiting_block.take() else { return Ok(()) };
+
+        let signatures = self.sign(&job)?;
+        self.step_workflow(Input::Signed(committee, job, signatures), env)
+    }
+
+    /// Whether the gate holds back a validator in this slot only for lack of a report on past
+    /// epochs.
+    fn lacks_report(&self, validator: &ValidatorPubkey, slot: Slot) -> bool {
+        self.gate.readiness_of(validator, self.spec.epoch_of(slot))
+            == SigningReadiness::Watching { attested: false }
     }
 
     /// Reason why the latest read of blocks or rewards was incomplete.

@@ -62,7 +62,16 @@ impl Operator {
 
     /// Records the decisions of a step that this operator has not signed.
     pub(super) fn record_decisions(&mut self) -> Result<(), DriverError> {
-        let unsigned = std::mem::take(&mut self.decisions).into_unsigned();
+        let mut decisions = std::mem::take(&mut self.decisions);
+
+        // The history refuses a block that it has recorded as a decision. So a waiting block stays
+        // on the list until the step that signs or refuses it.
+        if let Some((_, job)) = &self.waiting_block {
+            let is_waiting = |decided: &mut _| job.messages().any(|message| message == *decided);
+            self.decisions.decided = decisions.decided.extract_if(.., is_waiting).collect();
+        }
+
+        let unsigned = decisions.into_unsigned();
         let has_unsigned = unsigned.last_slot().is_some();
         if has_unsigned {
             let stored = self.call_signer(RecordAgreements(unsigned))?;
