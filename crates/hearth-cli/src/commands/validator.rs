@@ -99,9 +99,10 @@ pub(crate) enum Command {
     /// First find the validator client that signed, and stop it permanently.
     ///
     /// While the chain isn't finalizing, a node may also wait for the other operators to confirm
-    /// its earlier attestations. Charon can't do that, and this command ends the wait. Only use it
-    /// if this node has always run with the same signing history, and no other client has used its
-    /// key shares.
+    /// its earlier attestations. If one of them stays offline or runs Charon, this command ends the
+    /// wait. Only use it if this node's signing history has never been lost or restored, even from
+    /// a snapshot, and no other client has used its key shares. Otherwise the validators could be
+    /// slashed.
     ///
     /// Never end that wait for a split key before the cluster has attested for it. The validator
     /// could be slashed for an attestation by its old client, even with an imported history. The

@@ -18,7 +18,7 @@ mod common;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use common::{CHAIN, poll, start, validator, vote};
+use common::{CHAIN, ask, poll, start, validator, vote};
 use hearth_slashing::{
     Agreements, EpochStart, Form, Gap, HistoryGap, ImportOptions, Interchange, PeerStatement,
     SignedAttestation, SigningGate, SigningHistory, SlashingDb, StoredGap,
@@ -356,6 +356,38 @@ fn seeded_liar_among_permissive_programs_causes_no_slashable_pair() {
         assert_eq!(found(world), [], "{world:?}");
         assert_unsafe_without_check(world);
     }
+}
+
+/// Why a cluster keeps the source bound after a pause (ADR 16). Operators 0 and 1 and a liar have
+/// signed an attestation from 5 to 6 that is in no recent block. Operator 0 is then restored from a
+/// snapshot of epoch 2, and operator 1 goes offline. The liar needs operator 0 for a surround vote.
+#[test]
+fn only_the_source_bound_keeps_a_restored_snapshot_from_a_surround_vote() {
+    let mut db = SlashingDb::in_memory(CHAIN).unwrap();
+    ask(&mut db, validator(1), vote(1, 2, 1)).unwrap();
+    let mut gate = start(&db, (4, Threshold::new(3, 4).unwrap()), None, Epoch::new(8));
+    assert_eq!(gate.open_gap().unwrap().reason, HistoryGap::Paused);
+
+    // Operator 2 has missed the attestation, and the liar conceals it.
+    let nothing_lost = PeerStatement {
+        storing_since: Epoch::new(0),
+        is_history_settled: true,
+        latest_lost_epoch: None,
+    };
+    for operator in [2, 3] {
+        gate.record_answer(OperatorIndex::new(operator).unwrap(), nothing_lost, Epoch::new(8));
+    }
+
+    let now = Epoch::new(10);
+    let surrounding = vote(4, 10, 2);
+    assert!(poll(&mut gate, &mut db, now));
+    assert!(ask(&mut db, validator(1), surrounding).is_err());
+
+    // This is the risk of `hearth validator resume`, and of any rule that ends the bound early.
+    gate.see_source(surrounding.source, now);
+    gate.lift_bound(now);
+    assert!(poll(&mut gate, &mut db, now));
+    assert_eq!(ask(&mut db, validator(1), surrounding), Ok(()));
 }
 
 #[test]
