@@ -236,18 +236,19 @@ async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_executio
 
     // The operator has this node's only duty loop. While it's idle, the watchdog sees its heartbeat
     // grow old, and then start again.
-    for is_recent in [false, true] {
-        let watching = async {
+    let heartbeat = async {
+        for is_recent in [false, true] {
             while loops.all_progressed_within(Duration::from_millis(100)) != is_recent {
                 tokio::task::yield_now().await;
             }
-        };
-        tokio::time::timeout(Duration::from_mins(1), watching).await.expect("a heartbeat");
-    }
+        }
+    };
+    let heartbeat = tokio::time::timeout(Duration::from_mins(1), heartbeat).await;
 
     assert!(!other.stop.is_cancelled());
     stop.cancel();
     node.await.unwrap().unwrap();
+    heartbeat.expect("the watchdog sees the operator's loop");
 }
 
 async fn await_view(window: &mut Client, is_wanted: fn(&NodeView) -> bool) {
