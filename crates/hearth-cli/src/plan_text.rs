@@ -11,7 +11,9 @@ use hearth_types::typed::{PayeeAddress, Prefixed};
 use crate::output::{counted, plain};
 
 const LIDO_WARNING: &str = "Lido makes the deposits, so never make one yourself. Lido can request that a validator exit within four \
-     days. Hearth alerts you when that happens, as long as you've configured an execution client.";
+     days. Hearth alerts you when that happens, as long as you've configured an execution client. The wallet that \
+     registers at Lido owns the whole bond and all rewards, so use a Safe if you share them. Poor performance earns \
+     strikes, which can cost part of the bond.";
 
 /// A plan's facts and warnings, formatted for the terminal. `Display` prints both.
 pub(crate) struct PlanText {
