@@ -108,7 +108,7 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Committee(arguments) => cluster::committee::run(&arguments),
         Command::Create(command) => charon::create::run(command),
         Command::Deposit(arguments) => {
-            validator::deposit::run(&arguments, validator::deposit::Scope::Cluster)
+            validator::deposit::run(arguments, validator::deposit::Scope::Cluster)
         }
         Command::Diagnostics(arguments) => doctor::diagnostics::run(&arguments),
         Command::Diversity(arguments) => cluster::diversity::run(&arguments),

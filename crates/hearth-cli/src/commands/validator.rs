@@ -149,7 +149,7 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Show(WithNode { own, node }) => stake::show(Some(&own.validator), &node),
         Command::Duties(arguments) => duties::run(&arguments),
         Command::Performance(arguments) => performance::run(&arguments),
-        Command::Deposit(arguments) => deposit::run(&arguments, deposit::Scope::ClusterOrPlan),
+        Command::Deposit(arguments) => deposit::run(arguments, deposit::Scope::ClusterOrPlan),
         Command::Exit(arguments) => voluntary_exit::run(*arguments),
         Command::FeeRecipient(arguments) => fee_recipient::run(&arguments),
         Command::TopUp(WithNode { own, node }) => stake::perform(&Stake::Add(own), &node),

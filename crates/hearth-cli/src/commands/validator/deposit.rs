@@ -152,7 +152,20 @@ pub(crate) enum Scope {
     ClusterOrPlan,
 }
 
-pub(crate) fn run(arguments: &Arguments, scope: Scope) -> anyhow::Result<ExitCode> {
+impl Arguments {
+    /// Makes `--override-fork-check` work before the subcommand as well as after it.
+    fn pass_on_override(&mut self) {
+        let next = match &mut self.command {
+            Some(Command::Send(options)) => &mut options.deposit.next,
+            Some(Command::File(options)) => &mut options.next,
+            Some(Command::Other(_)) | None => return,
+        };
+        next.fork = next.fork.or(self.fork);
+    }
+}
+
+pub(crate) fn run(mut arguments: Arguments, scope: Scope) -> anyhow::Result<ExitCode> {
+    arguments.pass_on_override();
     run_node_command(async {
         let mut node = arguments.node.connect().await?;
         let plan = match scope {
@@ -183,7 +196,7 @@ pub(crate) fn run(arguments: &Arguments, scope: Scope) -> anyhow::Result<ExitCod
         }
 
         warn_of_upgrade(&mut node).await?;
-        let (answer, text) = perform(command, arguments, &mut node).await?;
+        let (answer, text) = perform(command, &arguments, &mut node).await?;
         if arguments.node.json {
             print_json(&answer);
         } else {
@@ -365,6 +378,14 @@ fn state_json(known: &DepositContext, verdict: Option<&DepositVerdict>) -> Value
     };
     let files = Vec::from_iter(reply.files.iter().filter(is_listed));
 
+    // The node's verdict covers neither the checklist nor the operators' announcements.
+    let verdict = match (verdict, &withheld) {
+        (Some(DepositVerdict::Pay { .. }), Some(reason)) => {
+            Some(DepositVerdict::Refuse { reason: reason.clone(), overridable: reply.overridable })
+        }
+        _ => verdict.cloned(),
+    };
+
     json!({
         "deposit": cluster.deposit,
         "operators": cluster.seats.iter().map(|seat| (seat.number, seat.lock)).collect::<Vec<_>>(),
@@ -410,9 +431,36 @@ pub(crate) fn gwei(text: &str) -> anyhow::Result<Gwei> {
 
 #[cfg(test)]
 mod tests {
+    use clap::Parser;
     use hearth_api::earnings::Coin;
 
     use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        deposit: Arguments,
+    }
+
+    #[test]
+    fn fork_check_is_overridden_before_or_after_the_subcommand() {
+        for (line, expected) in [
+            ("send", &[][..]),
+            ("send --override-fork-check", &[DepositCheck::Fork]),
+            ("--override-fork-check send", &[DepositCheck::Fork]),
+            ("--override-fork-check file", &[DepositCheck::Fork]),
+        ] {
+            let words = ["deposit"].into_iter().chain(line.split(' '));
+            let mut arguments = Line::try_parse_from(words).unwrap().deposit;
+            arguments.pass_on_override();
+            let checks = match arguments.command {
+                Some(Command::Send(options)) => options.deposit.next.fork.checks(),
+                Some(Command::File(options)) => options.next.fork.checks(),
+                _ => panic!("{line}"),
+            };
+            assert_eq!(checks, expected, "{line}");
+        }
+    }
 
     #[test]
     fn amounts_are_read_in_eth() {

@@ -13,6 +13,10 @@ pub(crate) struct ForkOverride {
 }
 
 impl ForkOverride {
+    pub(super) const fn or(self, other: Self) -> Self {
+        Self { override_fork_check: self.override_fork_check || other.override_fork_check }
+    }
+
     pub(crate) fn checks(self) -> Vec<DepositCheck> {
         if self.override_fork_check { vec![DepositCheck::Fork] } else { Vec::new() }
     }

@@ -20,7 +20,7 @@ use crate::node::which::ClusterArguments;
 #[derive(Args)]
 pub(super) struct SendArguments {
     #[command(flatten)]
-    deposit: stake::Deposit,
+    pub(super) deposit: stake::Deposit,
     /// Confirm that you've checked a payment that your node can't verify. Read its question first.
     #[arg(long, help_heading = "For a shared stake")]
     confirm_checked: bool,

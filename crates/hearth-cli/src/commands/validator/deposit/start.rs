@@ -57,7 +57,7 @@ pub(super) struct StartArguments {
     #[arg(long)]
     manager: bool,
     #[command(flatten)]
-    next: NextArguments,
+    pub(super) next: NextArguments,
 }
 
 /// The unfinished plan with professional operators, unless the deposit could be meant for one of

@@ -519,6 +519,8 @@ mod tests {
                 json["files"].as_array().unwrap().iter().map(|it| it["path"].clone()),
             );
             assert_eq!(paths.is_empty(), json["withheld"].is_string(), "{json}");
+            let verdict = if paths.is_empty() { "refuse" } else { "pay" };
+            assert_eq!(json["verdict"]["kind"], verdict, "{json}");
             paths
         };
         let ready = || known(first(), LockCheck::Proven);
