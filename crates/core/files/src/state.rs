@@ -33,6 +33,14 @@ pub enum StateError {
     Damaged(#[from] serde_json::Error),
 }
 
+impl StateError {
+    /// Whether the file has content that this version doesn't know, as it would if a newer version
+    /// had written it. A file that was cut off or overwritten isn't valid JSON at all.
+    pub fn may_be_newer(&self) -> bool {
+        matches!(self, Self::Damaged(error) if error.is_data())
+    }
+}
+
 /// A handle to one state file, whose content is a `T` encoded as JSON. It's cheap to clone, and its
 /// methods block on IO.
 #[derive(Debug)]
@@ -98,7 +106,7 @@ impl<T> StateFile<T> {
             Ok(_) if self.last_read_failed.load(Ordering::Relaxed) => {
                 let path = self.path.display();
                 return Err(io::Error::other(format!(
-                    "{path} could not be read. Restart the node, or delete the file"
+                    "{path} could not be read earlier, so it wasn't overwritten. Restart the node"
                 )));
             }
             Ok(_) => {}

@@ -28,6 +28,7 @@
 //!                         the hash with which the owner confirms that explanation
 //!         ssv_fees        warns if a top-up raises a validator's SSV fees
 //!         follow, book    track and store a transaction's progress
+//!         record          why a stored record of money can't be loaded
 //!         watch           requests that no operator has announced
 //!         split           existing validators whose keys a new cluster can split
 //! IO      read            reads the chain from beacon nodes
@@ -64,6 +65,7 @@ mod lido;
 mod limits;
 mod log_history;
 mod read;
+mod record;
 mod refusal;
 mod rules;
 mod service;

@@ -192,7 +192,7 @@ pub(crate) enum Refusal {
     OnlyTheSafePays,
     NotForSharedStake,
     SharedStateUnreadable {
-        path: PathBuf,
+        reason: String,
     },
     PaymentNotStored {
         reason: String,

@@ -57,6 +57,7 @@ use crate::controller::role_holders::RoleScans;
 use crate::deposit::CheckedStakes;
 use crate::follow::TrackedTransaction;
 use crate::host::Host;
+use crate::record::explain_load_error;
 pub use deposit_watch::{DepositWatch, StartedCluster};
 pub use prepare::exit_without_node;
 use shared::SharedStakes;
@@ -254,7 +255,7 @@ impl<H: Host> StakeService<H> {
 
         let file = self.file.clone();
         let unreadable = |error| UiError {
-            remedy: text!("stake.unreadable", path = self.file.path().display()),
+            remedy: explain_load_error(self.file.path(), &error, &text!("record.withoutStake")),
             ..UiError::because(ErrorCode::Unreadable, error)
         };
         let book =

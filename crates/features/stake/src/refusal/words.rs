@@ -129,9 +129,6 @@ impl fmt::Display for Refusal {
             Self::SeveralShared => text!("shared.node.severalShared"),
             Self::OnlyTheSafePays => text!("shared.node.onlyTheSafePays"),
             Self::NotForSharedStake => text!("shared.node.notForSharedStake"),
-            Self::SharedStateUnreadable { path } => {
-                text!("shared.node.sharedStateUnreadable", path = path.display())
-            }
             Self::PaymentNotStored { reason } => text!("shared.node.paymentNotStored", reason),
             Self::NoExecutionClient => text!("shared.node.noExecutionClient"),
             Self::ExecutionClientBehind => text!("shared.node.executionClientBehind"),
@@ -154,7 +151,9 @@ impl fmt::Display for Refusal {
             Self::ExecutionFails => text!("shared.node.executionFails"),
             Self::WalletRejects { names } => text!("shared.node.walletRejects", names),
 
-            Self::NoSharedPlan { reason: sentences } | Self::Quoted(sentences) => sentences.clone(),
+            Self::NoSharedPlan { reason: sentences }
+            | Self::SharedStateUnreadable { reason: sentences }
+            | Self::Quoted(sentences) => sentences.clone(),
         })
     }
 }

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use hearth_cluster::{ChainStake, SharedCluster, SharedStakeError, StoredPlan, VerifyOptions};
 use hearth_crypto::k1;
-use hearth_files::state::{SHARED_STATE, StateFile};
+use hearth_files::state::{SHARED_STATE, StateError, StateFile};
 use hearth_shared_stake::{
     Cluster, FIRST_DEPOSIT, NodeId, Plan, Refusal as Rule, SharedStake, Validator,
 };
@@ -16,6 +16,7 @@ use hearth_text::text;
 use hearth_types::{ExecutionAddress, SignatureBytes};
 
 use super::session::{Session, Stored};
+use crate::record::explain_load_error;
 use crate::refusal::Refusal;
 
 /// The folder of a cluster, which may or may not have a shared stake.
@@ -51,6 +52,12 @@ impl StakeFolder {
         let reason = match SharedCluster::open(&self.path, &self.options) {
             Ok(Some(cluster)) => return Ok(cluster),
             Ok(None) => text!("shared.node.planLost"),
+            // Supplying the plan again only helps if its file is damaged.
+            Err(SharedStakeError::Unreadable { path, source })
+                if matches!(source, StateError::Unreadable(_)) || source.may_be_newer() =>
+            {
+                explain_load_error(&path, &source, &text!("shared.node.planLost"))
+            }
             Err(error) => error.to_string(),
         };
 
@@ -62,6 +69,12 @@ impl StakeFolder {
         Err(Refusal::NoSharedPlan { reason })
     }
 
+    fn state_refusal(&self, error: &StateError) -> Refusal {
+        let loss = text!("record.withoutSharedState");
+        let reason = explain_load_error(self.state_file().path(), error, &loss);
+        Refusal::SharedStateUnreadable { reason }
+    }
+
     /// Checks a plan against the cluster, and stores it in place of a missing or damaged one.
     pub(crate) fn adopt(&self, plan: Plan) -> Result<SharedCluster, SharedStakeError> {
         SharedCluster::adopt(&self.path, &self.options, plan)
@@ -69,7 +82,7 @@ impl StakeFolder {
 
     /// Loads the stored state, or starts a new one.
     ///
-    /// Errors: the state is damaged. It is never treated as new, which would allow a second
+    /// Errors: the state can't be loaded. It is never treated as new, which would allow a second
     /// payment.
     pub(crate) fn open(
         &self,
@@ -86,7 +99,11 @@ impl StakeFolder {
         let mut stored = match file.read() {
             Ok(None) => Stored::new(fresh),
             Ok(Some(stored)) if stored.state.roster().safe() == fresh.roster().safe() => stored,
-            _ => return Err(Refusal::SharedStateUnreadable { path: file.path().to_owned() }),
+            Ok(Some(_)) => {
+                let reason = text!("shared.node.stateOfOtherSafe", path = file.path().display());
+                return Err(Refusal::SharedStateUnreadable { reason });
+            }
+            Err(error) => return Err(self.state_refusal(&error)),
         };
         stored.deposit_contract = Some(deposit_contract);
 
