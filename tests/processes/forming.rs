@@ -371,7 +371,7 @@ fn split_of_the_manual() -> String {
     let options = options.replace("~/.lighthouse/hoodi", "solo").replace("hoodi", "devnet");
     format!(
         "{} --password-file typed --address 127.0.0.1:1",
-        options.replace("1234567,1234568", "0")
+        options.replace("1234567,1234568", "0").replace("0x…", BURN_ADDRESS)
     )
 }
 
@@ -454,6 +454,13 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         sam.create(&options),
         false,
         &["--split-validators", &known.to_string(), "was skipped"],
+    );
+
+    // Without an execution client, the node can't rule out that the validator belongs to a pool.
+    assert_ends(
+        sam.create(&format!("{options} --split-validators 0")),
+        false,
+        &["Rocket", "recreate", "--fee-recipient"],
     );
 
     // A failed attempt to join another cluster doesn't get in the way.

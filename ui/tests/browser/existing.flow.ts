@@ -16,6 +16,23 @@ async function pass(window: Window, seconds: number): Promise<void> {
 }
 
 describe("the owner of a validator", () => {
+  test("is warned about a pool's validator, and has to enter its fee recipient", () =>
+    within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("textbox", { name: "Keystore folder" }).fill("/home/sam/.rocketpool/data/validators");
+      await page.getByLabel("Keystore password").fill("secret");
+      await page.getByRole("button", { name: "Open the keystores" }).click();
+      await page.getByRole("alert").getByText("can also recreate keys").waitFor();
+      await page.getByRole("button", { name: "Next" }).click();
+      await planUpToMoney(page, "Family");
+
+      const save = page.getByRole("button", { name: "Save the plan" });
+      expect(await save.getAttribute("aria-disabled")).toBe("true");
+      await page.getByLabel("Fee recipient").fill("0x52908400098527886E0F7030069857D2E4169EE7");
+      await save.click();
+      expect(await window.asked("plan_cluster")).toBe(1);
+    }));
+
   test("splits only the named key, and removes it from the old client in a step of its own", () =>
     within({ at: "/", scenario: "empty" }, async (window) => {
       const { page } = window;

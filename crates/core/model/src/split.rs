@@ -110,10 +110,15 @@ pub struct OpenKeystoresReply {
     /// A sentence for each validator that can't be split, and for each unused file that may contain
     /// a key.
     pub left_out: Vec<String>,
-    /// Sentences about a check that the node could not make.
+    /// Sentences about a risk of the split, or about a check that the node could not make.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub warning: Option<String>,
+    /// Whether the validators may belong to a staking pool. The user must then enter the fee
+    /// recipient, instead of getting a default. `warning` explains why.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<bool>", optional))]
+    pub needs_fee_recipient: bool,
 }
 
 /// Validator that can be split.

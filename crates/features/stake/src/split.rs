@@ -8,6 +8,7 @@ use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
 
 use crate::check::OwnValidator;
+use crate::controller::Controller;
 use crate::refusal::Refusal;
 use crate::rules::Rule;
 use crate::state::ChainState;
@@ -51,7 +52,27 @@ pub(crate) fn partition_splittable(
         compounding: accepted.iter().all(|validator| validator.compounds()),
         left_out,
         warning: None,
+        needs_fee_recipient: false,
     }
+}
+
+/// Warns if validators with this kind of withdrawal address may belong to a staking pool. A pool
+/// has its own rule for the fee recipient, and its software manages the keys.
+pub(crate) fn pool_warning(controller: &Controller) -> Option<String> {
+    let reason = match controller {
+        Controller::Contract | Controller::ManagerElsewhere | Controller::LidoElsewhere => {
+            text!("split.pool.contract")
+        }
+        Controller::Unknown(_) => text!("split.pool.unchecked"),
+        // Hearth knows Lido's fee recipient.
+        Controller::Lido
+        | Controller::Account
+        | Controller::Delegated(_)
+        | Controller::Safe { .. }
+        | Controller::Manager(_)
+        | Controller::Split(_) => return None,
+    };
+    Some(text!("split.pool.risks", reason))
 }
 
 /// `first_accepted` is the first validator that was accepted, whose withdrawal address the others

@@ -2800,8 +2800,11 @@ export type OpenKeystoresReply = {
   /** A sentence for each validator that can't be split, and for each unused file that may contain
  * a key. */
   left_out: Array<string>,
-  /** Sentences about a check that the node could not make. */
-  warning?: string, };
+  /** Sentences about a risk of the split, or about a check that the node could not make. */
+  warning?: string,
+  /** Whether the validators may belong to a staking pool. The user must then enter the fee
+ * recipient, instead of getting a default. `warning` explains why. */
+  needs_fee_recipient?: boolean, };
 
 export type OpenKeystoresRequest = {
   /** Folder with the keystores, and possibly their passwords. */

@@ -32,7 +32,12 @@
 </script>
 
 {#if showsPlan && typeof reply?.withdrawal_address === "string"}
-  <SplitPlan split={keysToSplit} address={reply.withdrawal_address} compounding={reply.compounding} />
+  <SplitPlan
+    split={keysToSplit}
+    address={reply.withdrawal_address}
+    compounding={reply.compounding}
+    needsFeeRecipient={reply.needs_fee_recipient ?? false}
+  />
 {:else}
   <Head title={t("existing.way.title.split")} sentence={t("split.sentence")} />
   {#if reply === null}
@@ -53,7 +58,7 @@
         {#if keysToSplit.length < reply.validators.length || reply.left_out.length > 0}<p>
             <strong>{t("split.others")}</strong>
           </p>{/if}
-        {#if reply.warning !== undefined}<p class="left">{reply.warning}</p>{/if}
+        {#if reply.warning !== undefined}<Notice tone="warning"><p class="left">{reply.warning}</p></Notice>{/if}
         <div class="buttons">
           <Button
             onclick={() => {

@@ -11,7 +11,12 @@
    * public keys. The user isn't asked for the withdrawal `address`: opening the keystores has proven which validators
    * these are, so their address is known.
    */
-  let { split, address, compounding }: { split: string[]; address: string; compounding: boolean } = $props();
+  let {
+    split,
+    address,
+    compounding,
+    needsFeeRecipient,
+  }: { split: string[]; address: string; compounding: boolean; needsFeeRecipient: boolean } = $props();
 
   const input = new PlanInput(useApp());
   const lido = $derived(lidoOf(address));
@@ -22,6 +27,7 @@
     compounding,
     lido,
     split,
+    needsFeeRecipient,
   });
 </script>
 

@@ -82,7 +82,7 @@
   const submitter = $derived(committee === undefined ? model : app.committee);
   const { draft, own } = $derived(input);
   const operators = $derived(terms.seats?.length ?? input.operators);
-  const { network, validators, address, lido, split, shared } = $derived(terms);
+  const { network, validators, address, lido, split, shared, needsFeeRecipient = false } = $derived(terms);
 
   const id = $props.id();
 
@@ -120,6 +120,7 @@
     if (page === "cluster") return null;
     // A shared stake needs no address. If `shared` is a string, it says what's wrong with the input.
     if (shared !== undefined) return typeof shared === "string" ? shared : null;
+    if (needsFeeRecipient && draft.fees.trim() === "") return t("plan.needsFeeRecipient");
     if (address !== null) return addressProblem;
     return draft.withdrawal.trim() === "" ? t("plan.needsWithdrawal") : t("plan.wrongWithdrawal");
   });
@@ -259,6 +260,14 @@
         {#if address !== null}<Controller {address} {network} {wantsSafe} />{/if}
         {#if committee !== undefined}
           {@render committee.accountField()}
+        {:else if needsFeeRecipient}
+          <TextField
+            mono
+            required
+            label={t("forming.feeRecipient")}
+            hint={t("plan.poolFeesHint")}
+            bind:value={draft.fees}
+          />
         {:else if lido === undefined}
           <Disclosure title={t("plan.otherFees")} bind:open={showsFeeRecipient}>
             <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={draft.fees} />

@@ -45,6 +45,8 @@ export type PlanTerms = {
   shared?: StakeToShare | string | undefined;
   /** The public keys of the existing validators whose keys are split. */
   split?: string[];
+  /** Whether the fee recipient has no default, because the validators may belong to a staking pool. */
+  needsFeeRecipient?: boolean;
   /** The numbers of the seats for operators who run Charon, separated by commas. */
   charon?: string;
 };

@@ -162,6 +162,7 @@
     bind:value={plan.input.file}
   />
   <p class="small muted">{t("ssv.existing.text")}</p>
+  <p class="small">{t("ssv.existing.pool")}</p>
   <Disclosure title={t("ssv.cluster.title")}>
     <p><strong>{t("ssv.cluster.whole")}</strong></p>
     <ol class="stack">

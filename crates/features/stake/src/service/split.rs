@@ -4,14 +4,15 @@
 use hearth_api::error::UiError;
 use hearth_api::split::OpenKeystoresReply;
 use hearth_beacon::ValidatorName;
-use hearth_text::text;
+use hearth_text::{joined, text};
 use hearth_types::typed::without_prefix;
 use hearth_types::{Root, ValidatorPubkey};
 
 use super::{Host, StakeService};
+use crate::controller::{Controller, UnknownReason};
 use crate::read::{StateQuery, read_all_beacon_nodes, read_first_beacon_node};
 use crate::refusal::Refusal;
-use crate::split::{partition_splittable, require_finalizing_chain};
+use crate::split::{partition_splittable, pool_warning, require_finalizing_chain};
 
 impl<H: Host> StakeService<H> {
     /// Reads these validators from one beacon node. The reply lists those that can be split, and
@@ -37,6 +38,20 @@ impl<H: Host> StakeService<H> {
             None => Err(Refusal::NoBeaconNode),
         };
         partition_splittable(&keys, state.as_ref(), &self.clusters().await.validators)
+    }
+
+    /// If the validators in `reply` may belong to a staking pool, adds a warning and requires the
+    /// user to enter a fee recipient.
+    pub async fn check_for_pool(&self, reply: &mut OpenKeystoresReply) {
+        let Some(Ok(address)) = reply.withdrawal_address.as_deref().map(str::parse) else { return };
+        let controller = match self.chain_id(None) {
+            Some(chain_id) => self.identify_controller(address, chain_id).await,
+            None => Controller::Unknown(UnknownReason::NetworkUnknown),
+        };
+
+        let warning = pool_warning(&controller);
+        reply.needs_fee_recipient = warning.is_some();
+        reply.warning = joined([warning, reply.warning.take()]);
     }
 
     /// Refuses to split `keys` if any beacon node shows that the chain isn't finalizing.

@@ -3,6 +3,8 @@ mod faulty_client;
 mod forks;
 mod log_scans;
 mod members;
+mod pools;
+mod records;
 mod shared;
 mod shared_history;
 mod shared_money;
@@ -99,6 +101,8 @@ struct SlowHost {
     /// Whether its backup is untested, and the operators are offline.
     has_open_checklist: bool,
     ssv_validators: Vec<ValidatorPubkey>,
+    /// Default: Hoodi.
+    test_network: Option<Network>,
 }
 
 impl Host for SlowHost {
@@ -170,7 +174,7 @@ impl Host for SlowHost {
     }
 
     fn test_network(&self) -> Option<Network> {
-        Some(network("hoodi"))
+        self.test_network.clone().or_else(|| Some(network("hoodi")))
     }
 
     async fn clusters(&self) -> Vec<ClusterReply> {

@@ -49,7 +49,8 @@ pub(crate) struct InviteArguments {
     #[arg(long, value_name = "ADDRESS", requires = "cluster", group = "withdrawal")]
     withdrawal_address: Option<String>,
     /// Address that receives transaction fees from your blocks. Default: the withdrawal address, or
-    /// the one that Lido requires
+    /// the one that Lido requires. There's no default for existing validators that may belong to a
+    /// staking pool
     #[arg(long, value_name = "ADDRESS", requires = "cluster")]
     fee_recipient: Option<String>,
     /// Number of operators, including you. Default: 4, or one for each member of a shared stake
@@ -162,6 +163,14 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
         let on_chain = opened.as_ref().and_then(|opened| opened.withdrawal_address.as_ref());
         let withdrawal =
             withdrawal_address.as_ref().or(on_chain).context("add --withdrawal-address")?;
+
+        let needs_fee_recipient = opened.as_ref().is_some_and(|opened| opened.needs_fee_recipient);
+        if needs_fee_recipient && fee_recipient.is_none() {
+            bail!(
+                "These validators may belong to a staking pool, so Hearth won't choose their fee recipient. \
+                 Add --fee-recipient ADDRESS, with the address that your validator client uses now."
+            );
+        }
 
         // Tell the user who controls the withdrawal address.
         mention(&arguments.node, &[withdrawal], Some(network)).await;

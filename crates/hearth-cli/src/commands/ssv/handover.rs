@@ -22,6 +22,10 @@ const UNCHECKED: &str = "Hearth hasn't checked whether these validators are stil
      while the chain isn't finalizing. Stop every other client first. To check both, add --beacon-node URL \
      --network NETWORK, or add --never-ran if no client has ever run them";
 
+const POOL_RISKS: &str = "If these validators belong to a staking pool such as Rocket Pool, set your account's fee recipient to \
+     the pool's address before you register them, or the pool can penalize you. Also turn off the pool's validator \
+     client for good, because its software can recreate keys that you've removed, which would get you slashed.";
+
 /// Options that show whether the validators have stopped.
 #[derive(Args)]
 pub(super) struct HandoverArguments {
@@ -115,6 +119,7 @@ impl HandoverArguments {
     ) -> anyhow::Result<()> {
         let beacon_nodes = &self.beacon_nodes;
         let home = data_folder(self.data_dir.as_deref());
+        output::stderr_line(POOL_RISKS);
 
         if self.never_ran || beacon_nodes.is_empty() {
             check_own_clusters(&home, validators)?;

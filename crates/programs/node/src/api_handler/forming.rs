@@ -74,6 +74,7 @@ impl FormingCommands for FormingHandler {
         let check = |keys| async move {
             let mut reply = Box::pin(self.stake.find_splittable_validators(keys, first)).await;
             Box::pin(self.exclude_copied_validators(&mut reply)).await;
+            Box::pin(self.stake.check_for_pool(&mut reply)).await;
             reply
         };
         self.forming.open_keystores(&request, check).await
