@@ -10,6 +10,7 @@ mod anvil;
 mod cases;
 mod chain;
 mod changed_safe;
+mod exits;
 mod geth;
 mod members;
 mod model;

@@ -339,7 +339,8 @@ pub async fn wait_for_view(
 
 /// Signs the exit of a validator for the operator of a node.
 pub async fn sign_exit(window: &mut Client, validator: ValidatorPubkey) {
-    let request = |nonce| ExitRequest { cluster: None, validators: vec![validator], nonce };
+    let request =
+        |nonce| ExitRequest { validators: vec![validator], nonce, ..ExitRequest::default() };
     let ExitReply { nonce, .. } = window.exit(request(None)).await.expect("the node responds");
     let reply = window.exit(request(nonce)).await.expect("the node responds");
     assert!(reply.agreed, "the node did not sign the exit of {validator}");

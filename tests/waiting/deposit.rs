@@ -237,6 +237,28 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     wait_for_view(&mut maya, "the validator has duties", active).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn validator_with_one_ether_is_not_called_queued_and_exits_only_with_an_override() {
+    let mut cluster = undeposited_cluster().await;
+    cluster.start();
+    let mut maya = cluster.window(1).await;
+    let first = |view: &NodeView| matches!(step(view), Some(DepositStep::First { .. }));
+    wait_for_view(&mut maya, "nothing is deposited", first).await;
+    deposit(&cluster, &mut maya, Gwei::new(ETH)).await;
+
+    let shows = |text: &'static str| {
+        move |cluster: &TestCluster| cluster.ask(1, &["validator", "exit"]).contains(text)
+    };
+    cluster.until("the validator is on the chain", shows("the rest of its stake")).await;
+    let refused = cluster.ask(1, &["validator", "exit", "all", "--yes"]);
+    assert!(refused.contains("--override-stake-check"), "{refused}");
+    assert!(!cluster.home(1).join("exits.json").exists());
+
+    let signed = cluster.ask(1, &["validator", "exit", "all", "--yes", "--override-stake-check"]);
+    assert!(signed.contains("Warning") && signed.contains("Signed the exit"), "{signed}");
+    cluster.until("the operator's signature", shows("exit signed by")).await;
+}
+
 // Shows: two-step-deposit
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {

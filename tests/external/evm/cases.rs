@@ -207,7 +207,7 @@ fn module_blocks_neither_a_payout_nor_the_exit(members: &mut Members) {
     members.earn(ETH);
     members.chain.enable_module(members.plan.safe(), wallet(OUTSIDER));
     members.read();
-    assert_eq!(members.rules(0).verify().err(), Some(Refusal::Changed(SafeChange::Module)));
+    assert_eq!(members.rules(0).verify().err(), Some(Refusal::Changed(SafeChange::Module.into())));
     members.decide(&PAYOUT);
     assert_eq!(members.balances(), [BALANCE_AFTER_PAYMENT + ETH / 4; 4]);
     members.decide(&EXIT);

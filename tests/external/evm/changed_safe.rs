@@ -22,7 +22,10 @@ fn fallback_handler_blocks_the_deposit_but_not_the_refund() {
     members.collect(4);
     set_fallback_handler(&mut members);
 
-    assert_eq!(members.refusal(&Request::Deposit), Refusal::Changed(SafeChange::FallbackHandler));
+    assert_eq!(
+        members.refusal(&Request::Deposit),
+        Refusal::Changed(SafeChange::FallbackHandler.into())
+    );
     assert!(members.review(&refund(RefundScope::All)).assignment.is_empty());
     members.decide(&refund(RefundScope::All));
     assert_eq!(members.balances(), [SAVINGS; 4]);
@@ -40,7 +43,7 @@ fn fallback_handler_leaves_the_payout_open_and_the_exit_warns() {
     assert_eq!(members.balances(), [BALANCE_AFTER_PAYMENT + ETH; 4]);
     assert_eq!(
         members.review(&EXIT).warnings,
-        [Warning::ExitIntoChangedSafe(SafeChange::FallbackHandler)]
+        [Warning::ExitIntoChangedSafe(SafeChange::FallbackHandler.into())]
     );
     members.decide(&EXIT);
     assert_eq!(members.shortfalls(), [Shortfall::default(); 4]);
@@ -94,7 +97,7 @@ fn new_wallet_takes_the_place_that_the_members_confirm() {
     members.earn(4 * ETH);
     remove_owner(&mut members, 1);
     add_owner(&mut members, NEW_WALLET);
-    assert_eq!(members.rules(0).safe_change(), Some(SafeChange::Owners));
+    assert_eq!(members.rules(0).safe_change(), Some(SafeChange::Owners.into()));
     assert_eq!(members.review(&PAYOUT).recipients[1].to, members.plan.reserves()[1]);
 
     // It is now the Safe's first owner, which doesn't make it the first member's.
@@ -146,9 +149,12 @@ fn unknown_code_blocks_the_payout_and_the_exit_warns() {
     members.settle();
 
     for request in [PAYOUT, refund(RefundScope::Excess)] {
-        assert_eq!(members.refusal(&request), Refusal::Changed(SafeChange::Code));
+        assert_eq!(members.refusal(&request), Refusal::Changed(SafeChange::Code.into()));
     }
-    assert_eq!(members.review(&EXIT).warnings, [Warning::ExitIntoChangedSafe(SafeChange::Code)]);
+    assert_eq!(
+        members.review(&EXIT).warnings,
+        [Warning::ExitIntoChangedSafe(SafeChange::Code.into())]
+    );
 }
 
 fn owners(members: &Members) -> Vec<ExecutionAddress> {

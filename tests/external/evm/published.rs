@@ -72,7 +72,7 @@ pub(super) fn earlier_safe_keeps_working_after_a_migration_to_safe_l2(anvil: &An
     let other_code = format!("0x{}00", hex::encode(anvil.code(safe_l2)));
     anvil.ask("anvil_setCode", json!([safe_l2, other_code]));
     members.settle();
-    assert_eq!(members.rules(0).safe_change(), Some(SafeChange::Code));
+    assert_eq!(members.rules(0).safe_change(), Some(SafeChange::Code.into()));
 }
 
 pub(super) fn wallet_signs_the_same_hash_from_typed_data(anvil: &Anvil) {
@@ -117,8 +117,8 @@ pub(super) fn each_change_of_the_safe_is_found(anvil: &Anvil) {
             anvil.ask("anvil_setCode", json!([wallet(OUTSIDER), ALWAYS_TRUE]));
             anvil.administer(members.plan.safe(), data);
             members.read();
-            assert_eq!(members.rules(0).safe_change(), Some(change));
-            assert_eq!(members.pay(0), Err(Refusal::Changed(change)));
+            assert_eq!(members.rules(0).safe_change(), Some(change.into()));
+            assert_eq!(members.pay(0), Err(Refusal::Changed(change.into())));
         });
     }
 }

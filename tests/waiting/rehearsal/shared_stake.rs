@@ -41,7 +41,7 @@ async fn four_members_get_their_parts_of_stake_and_rewards() {
 
     app.attests(cluster, 1).await;
     app.until("the exit", async |node| {
-        let request = ExitRequest { cluster: None, validators: vec![validator], nonce: None };
+        let request = ExitRequest { validators: vec![validator], ..ExitRequest::default() };
         let nonce = node.exit(request.clone()).await?.nonce;
         node.exit(ExitRequest { nonce, ..request }).await.map(Some)
     })

@@ -160,6 +160,16 @@ describe("a member of a shared stake", () => {
       await signs(window, "Propose a payout");
     }));
 
+  test("is warned about a changed Safe before signing an exit", () =>
+    within({ scenario: "shared-shortfall", at: "/exit" }, async ({ page }) => {
+      await page.getByLabel("Validator 1284310", { exact: true }).check();
+      await page.getByRole("button", { name: "Exit…" }).click();
+      await page
+        .getByRole("dialog")
+        .getByText("Its owners have changed. Its approval threshold has changed.")
+        .waitFor();
+    }));
+
   test("isn't urged to pay out dust, but still can", () =>
     within({ scenario: "shared-dust", at: "/deposit" }, async (window) => {
       const payout = window.page.getByRole("button", { name: "Propose a payout" });

@@ -215,6 +215,8 @@ pub struct ValidatorRecord {
 /// Activation status of a deposited validator.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ActivationStatus {
+    /// It lacks the stake that it needs to join the activation queue.
+    Unfunded,
     /// It waits in the activation queue.
     Queued,
     /// Its activation epoch has been set.

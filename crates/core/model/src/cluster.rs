@@ -99,7 +99,10 @@ pub enum ValidatorStage {
     /// The validator isn't on the chain. Either there is no deposit, or it hasn't been processed
     /// yet.
     NotDeposited,
-    /// The validator has been deposited, but has no duties yet.
+    /// The validator is on the chain, but has too little stake to be activated. The rest may be in
+    /// the deposit queue.
+    Unfunded,
+    /// The validator has its stake, but has no duties yet.
     Pending,
     /// The validator no longer has duties.
     Inactive,

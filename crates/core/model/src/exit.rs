@@ -19,6 +19,11 @@ pub struct ExitRequest {
     /// from the reply. Nothing is signed without a valid nonce, so replaying a recorded request has
     /// no effect.
     pub nonce: Option<String>,
+    /// Sign even for a validator that lacks its stake. That exit takes effect if the stake is ever
+    /// completed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<bool>", optional))]
+    pub override_stake_check: bool,
 }
 
 /// Reply to an exit request.
@@ -29,6 +34,10 @@ pub struct ExitReply {
     pub agreed: bool,
     /// Nonce that confirms the request. It is valid for ten minutes.
     pub nonce: Option<String>,
+    /// What the operator must read before they confirm the exit.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<Vec<String>>", optional))]
+    pub warnings: Vec<String>,
 }
 
 /// State of a validator's exit.

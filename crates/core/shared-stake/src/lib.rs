@@ -37,6 +37,7 @@
 //!                   answers       what the member has claimed or acknowledged
 //! decisions         totals        whose money is in the Safe, from the ledger
 //!                   rules         what may be paid, signed and executed; each member's account
+//!                   safe_change   how a Safe differs from its plan
 //!                   refusal       why something is refused, and the message for each reason
 //!                   titles        dialog titles for approving and for sending a proposal
 //!                   warning       what a member must see or check first
@@ -74,6 +75,7 @@ mod reading;
 mod refusal;
 mod roster;
 mod rules;
+mod safe_change;
 mod stake;
 mod state;
 mod titles;
@@ -98,12 +100,13 @@ pub use proposal::{Action, Decoded, MAX_EXIT_FEE, Proposal, Transfer, decode_bat
 pub use reading::{
     AccountState, CodeHashes, Event, Finalized, LogCoverage, Reading, SafeState, event_topics,
 };
-pub use refusal::{Refusal, SafeChange};
+pub use refusal::Refusal;
 pub use roster::{CheckedCall, Recipient, Roster};
 pub use rules::{
     Account, Accounts, Confirmations, Execution, NewOwner, OpenProposal, ProposalKind, Receipt,
     RefundScope, Request, Review, Rules, Signable, Step, VerifiedSafe,
 };
+pub use safe_change::{SafeChange, SafeChanges};
 pub use stake::{BeaconReading, QueuedDeposit, Stake, ValidatorLifecycle, ValidatorState};
 pub use state::{Payment, SharedStake};
 pub use transaction::{Operation, SafeId, SafeTransaction, Signature, TRIAL_NONCE};

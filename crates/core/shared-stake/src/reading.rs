@@ -14,7 +14,6 @@ use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Root, Wei};
 
 use crate::abi::{self, truncate_to_address};
 use crate::contracts::{Contract, Singleton};
-use crate::refusal::SafeChange;
 use crate::stake::Stake;
 
 /// The chain at one moment. `code`, `safe` and `reserves` are read at the block `head`.
@@ -118,24 +117,6 @@ impl SafeState {
         Contract::Proxy.has_hash(self.code_hash, reading.chain_id)
             && Contract::Singleton(singleton)
                 .has_hash(reading.code.singleton(singleton), reading.chain_id)
-    }
-
-    /// The first way in which this Safe differs from a newly created one with this threshold. The
-    /// owners aren't compared.
-    pub(crate) fn first_difference(&self, reading: &Reading, threshold: u8) -> Option<SafeChange> {
-        if !self.has_known_code(reading) {
-            Some(SafeChange::Code)
-        } else if self.has_modules {
-            Some(SafeChange::Module)
-        } else if self.guard != [0; 32] {
-            Some(SafeChange::Guard)
-        } else if self.fallback_handler != [0; 32] {
-            Some(SafeChange::FallbackHandler)
-        } else if self.threshold != u64::from(threshold) {
-            Some(SafeChange::Threshold)
-        } else {
-            None
-        }
     }
 }
 

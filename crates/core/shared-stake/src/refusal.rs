@@ -10,6 +10,7 @@ use hearth_types::{ExecutionAddress, Wei};
 use crate::contracts::Contract;
 use crate::plan::PlanError;
 use crate::proposal::MAX_EXIT_FEE;
+use crate::safe_change::SafeChanges;
 
 /// The first rule that failed. `Display` gives the message for the user.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -18,7 +19,7 @@ pub enum Refusal {
     /// One of Safe's contracts is missing from the chain, or has unexpected code.
     Contract(Contract),
     /// The Safe was changed outside Hearth.
-    Changed(SafeChange),
+    Changed(SafeChanges),
     /// The fee for a forced exit is above [`MAX_EXIT_FEE`].
     FeeTooHigh,
 
@@ -125,17 +126,6 @@ pub enum Refusal {
     Unreadable,
 }
 
-/// A way in which a Safe differs from its plan. `Display` gives a sentence for the user.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum SafeChange {
-    Code,
-    Owners,
-    Threshold,
-    Module,
-    Guard,
-    FallbackHandler,
-}
-
 pub(crate) fn require(holds: bool, otherwise: Refusal) -> Result<(), Refusal> {
     if holds { Ok(()) } else { Err(otherwise) }
 }
@@ -202,19 +192,6 @@ impl fmt::Display for Refusal {
             Self::TooManyProposals => text!("shared.rule.tooManyProposals"),
             Self::SignaturesMissing { count } => text!("shared.rule.signaturesMissing", n = count),
             Self::Unreadable => text!("shared.rule.unreadable"),
-        })
-    }
-}
-
-impl fmt::Display for SafeChange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&match self {
-            Self::Code => text!("shared.safeChange.code"),
-            Self::Owners => text!("shared.safeChange.owners"),
-            Self::Threshold => text!("shared.safeChange.threshold"),
-            Self::Module => text!("shared.safeChange.module"),
-            Self::Guard => text!("shared.safeChange.guard"),
-            Self::FallbackHandler => text!("shared.safeChange.fallbackHandler"),
         })
     }
 }

@@ -10,7 +10,7 @@ use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Wei};
 
-use crate::refusal::SafeChange;
+use crate::safe_change::SafeChanges;
 
 /// Something that a member must be told first. `Display` gives the message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -42,7 +42,7 @@ pub enum Warning {
     /// This wallet is no longer an owner of the Safe, so its amount goes to the member's reserve.
     Removed { wallet: ExecutionAddress },
     /// The exit would send the stake to a Safe that was changed outside Hearth.
-    ExitIntoChangedSafe(SafeChange),
+    ExitIntoChangedSafe(SafeChanges),
 }
 
 impl fmt::Display for Warning {

@@ -8,6 +8,7 @@
 //! commands        the entry points for the local socket
 //! show, address   describe a validator, or a withdrawal address
 //! prepare, pay    hand a request, or a deposit, to the owner
+//! exit            checks a voluntary exit
 //! verdict         collects the facts that decide about a deposit
 //! files           filters the deposit files of a cluster
 //! funded          remembers the validators that have been on the chain
@@ -22,6 +23,7 @@ mod address;
 mod announce;
 mod commands;
 mod deposit_watch;
+mod exit;
 mod files;
 mod funded;
 mod pay;

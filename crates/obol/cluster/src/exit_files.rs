@@ -31,6 +31,7 @@ use thiserror::Error;
 use crate::cluster_folder::ClusterFolder;
 use crate::cluster_member::locked_validators;
 use crate::generation::REPLACED_LOCK;
+use crate::shared_stake::StoredPlan;
 use crate::verify::VerifyOptions;
 
 /// The epoch in every exit. All operators must sign the same message, and epoch 0 has been reached
@@ -80,6 +81,26 @@ struct PartialExit {
     validator: ValidatorPubkey,
     share: ShareIndex,
     signature: SignatureBytes,
+}
+
+/// Reads the operators' files, and groups their signatures by validator.
+fn read_partials(
+    files: &[PathBuf],
+) -> Result<BTreeMap<ValidatorPubkey, Vec<PartialExit>>, ExitFileError> {
+    let mut partials = BTreeMap::<ValidatorPubkey, Vec<PartialExit>>::new();
+    for path in files {
+        let json = read_json(path, MAX_BYTES).map_err(|error| unusable(path, error))?;
+        let file: ExitFile = serde_json::from_slice(&json).map_err(|error| {
+            unusable(
+                path,
+                format!("it is not a file of `hearth validator exit-by-file sign` ({error})"),
+            )
+        })?;
+        for partial in file.partial_exits {
+            partials.entry(partial.validator).or_default().push(partial);
+        }
+    }
+    Ok(partials)
 }
 
 /// An active validator that hasn't started to exit.
@@ -262,26 +283,27 @@ impl ExitSigner {
         Ok(folders)
     }
 
+    /// Whether this validator's stake is shared, and so goes to the members' Safe.
+    pub fn has_shared_stake(&self, validator: ActiveValidator) -> bool {
+        self.generations.iter().any(|Generation { folder, cluster }| {
+            cluster.validators.contains_key(&validator.pubkey) && StoredPlan::is_in(&folder.path)
+        })
+    }
+
+    /// The validators that can exit, and that these files have a signature for.
+    pub fn listed_in(&self, files: &[PathBuf]) -> Result<Vec<ActiveValidator>, ExitFileError> {
+        let partials = read_partials(files)?;
+        let is_listed = |validator: &ActiveValidator| partials.contains_key(&validator.pubkey);
+        Ok(self.validators.iter().copied().filter(is_listed).collect())
+    }
+
     /// Combines the partial signatures in these files, and submits each exit that has enough of
     /// them. Invalid signatures are ignored.
     pub fn submit(
         &self,
         files: &[PathBuf],
     ) -> Result<Vec<(ActiveValidator, ExitOutcome)>, ExitFileError> {
-        let mut partials = BTreeMap::<ValidatorPubkey, Vec<PartialExit>>::new();
-        for path in files {
-            let json = read_json(path, MAX_BYTES).map_err(|error| unusable(path, error))?;
-            let file: ExitFile = serde_json::from_slice(&json).map_err(|error| {
-                unusable(
-                    path,
-                    format!("it is not a file of `hearth validator exit-by-file sign` ({error})"),
-                )
-            })?;
-            for partial in file.partial_exits {
-                partials.entry(partial.validator).or_default().push(partial);
-            }
-        }
-
+        let partials = read_partials(files)?;
         let mut combined = Vec::new();
         for validator in &self.validators {
             if let Some(partials) = partials.get(&validator.pubkey) {

@@ -94,7 +94,7 @@ impl ExitHandle {
     /// Handles an exit request in two steps. A request without a nonce only returns one. The exit
     /// starts when the same request comes back with that nonce in time.
     pub async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {
-        let ExitRequest { cluster: _, validators, nonce } = request;
+        let ExitRequest { validators, nonce, .. } = request;
         if validators.is_empty() || !validators.iter().all(|key| self.validators.contains(key)) {
             return Err(UiError::value_refused(text!("exit.validators")));
         }
@@ -139,7 +139,7 @@ impl ExitHandle {
         if self.event_loop.send(requested).await.is_err() {
             return Err(UiError::because(ErrorCode::NotReady, text!("exit.stopping")));
         }
-        Ok(ExitReply { agreed: true, nonce: None })
+        Ok(ExitReply { agreed: true, ..ExitReply::default() })
     }
 
     /// Remembers a request in place of any earlier one, and returns the nonce that confirms it.
@@ -151,7 +151,7 @@ impl ExitHandle {
             expires_at: Instant::now() + CONFIRMATION_TIMEOUT,
         };
         *self.pending_exit.lock().unwrap_or_else(PoisonError::into_inner) = Some(pending);
-        ExitReply { agreed: false, nonce: Some(nonce) }
+        ExitReply { nonce: Some(nonce), ..ExitReply::default() }
     }
 }
 
@@ -176,9 +176,9 @@ mod tests {
         let (send, mut workflow) = mpsc::channel(4);
         let handle = ExitHandle::new(folder.path(), [key(1), key(2)], send);
         let request = |validators: &[u8], nonce: Option<&str>| ExitRequest {
-            cluster: None,
             validators: validators.iter().copied().map(key).collect(),
             nonce: nonce.map(str::to_owned),
+            ..ExitRequest::default()
         };
         for (name, asked, answered, wait_s, agreed) in [
             ("a moment later", &[1][..], &[1][..], 1, true),
@@ -211,8 +211,11 @@ mod tests {
         handle().resume();
         assert!(sent_exits(&mut workflow).is_empty(), "nothing was requested");
         for validator in [2, 1] {
-            let request =
-                |nonce| ExitRequest { cluster: None, validators: vec![key(validator)], nonce };
+            let request = |nonce| ExitRequest {
+                validators: vec![key(validator)],
+                nonce,
+                ..ExitRequest::default()
+            };
             let handle = handle();
             let nonce = handle.exit(request(None)).await.unwrap().nonce;
             handle.exit(request(nonce)).await.unwrap();
@@ -232,8 +235,11 @@ mod tests {
         let handle = Arc::new(ExitHandle::new(folder.path(), (0..16).map(key), send));
         let mut confirmed = Vec::new();
         for validator in 0..16 {
-            let request =
-                |nonce| ExitRequest { cluster: None, validators: vec![key(validator)], nonce };
+            let request = |nonce| ExitRequest {
+                validators: vec![key(validator)],
+                nonce,
+                ..ExitRequest::default()
+            };
             let confirmation = request(handle.exit(request(None)).await.unwrap().nonce);
             let handle = Arc::clone(&handle);
             confirmed.push(tokio::spawn(async move { handle.exit(confirmation).await }));

@@ -84,6 +84,7 @@ impl ApiHandler {
             clusters: node.clusters.clone(),
             contacts: node.contacts.clone(),
             status: status.clone(),
+            stake: Arc::clone(&node.stake),
         };
 
         let settings = SettingsHandler {

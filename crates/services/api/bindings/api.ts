@@ -1871,7 +1871,9 @@ export type ExitReply = {
   /** Whether this operator has signed the exits now. `false`: the request was not confirmed. */
   agreed: boolean,
   /** Nonce that confirms the request. It is valid for ten minutes. */
-  nonce: string | null, };
+  nonce: string | null,
+  /** What the operator must read before they confirm the exit. */
+  warnings?: Array<string>, };
 
 export type ExitRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
@@ -1881,7 +1883,10 @@ export type ExitRequest = {
   /** To confirm the exit, send the request once without a nonce, and then again with the nonce
  * from the reply. Nothing is signed without a valid nonce, so replaying a recorded request has
  * no effect. */
-  nonce: string | null, };
+  nonce: string | null,
+  /** Sign even for a validator that lacks its stake. That exit takes effect if the stake is ever
+ * completed. */
+  override_stake_check?: boolean, };
 
 export type ExitStage = "agreeing" | "released" | "on_chain";
 
@@ -4811,7 +4816,7 @@ export type ValidatorLabel = {
   /** Public key of the validator. */
   pubkey: string, label: string, };
 
-export type ValidatorStage = "unknown" | "not_deposited" | "pending" | "inactive" | "active" | "slashed";
+export type ValidatorStage = "unknown" | "not_deposited" | "unfunded" | "pending" | "inactive" | "active" | "slashed";
 
 export type ValidatorTally = { validator: string, tally: Tally, };
 

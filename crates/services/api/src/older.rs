@@ -43,6 +43,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 22, field: "kind", name: "shared_stake", closest: "unknown" },
     Variant { level: 23, field: "state", name: "unexpected_response", closest: "silent" },
     Variant { level: 24, field: "kind", name: "vanished", closest: "unknown" },
+    Variant { level: 26, field: "stage", name: "unfunded", closest: "pending" },
 ];
 
 /// The API level from which a troubleshooting step can link to the forced exit. Older clients are

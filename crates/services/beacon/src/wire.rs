@@ -275,6 +275,9 @@ pub(crate) struct Client {
     pub(crate) name: String,
 }
 
+/// Source: consensus-specs, electra/beacon-chain.md.
+const MIN_ACTIVATION_BALANCE: Gwei = Gwei::new(32_000_000_000);
+
 /// Entry of `states/{id}/validators`.
 #[derive(Deserialize)]
 pub(crate) struct ValidatorEntry {
@@ -287,6 +290,7 @@ pub(crate) struct ValidatorEntry {
 struct ValidatorFields {
     pubkey: ValidatorPubkey,
     slashed: bool,
+    effective_balance: Option<Gwei>,
     activation_epoch: Option<Epoch>,
     exit_epoch: Option<Epoch>,
 }
@@ -303,10 +307,15 @@ impl ValidatorEntry {
 
 impl From<ValidatorEntry> for ValidatorRecord {
     fn from(entry: ValidatorEntry) -> Self {
-        let ValidatorFields { pubkey, slashed, activation_epoch, exit_epoch } = entry.validator;
+        let ValidatorFields { pubkey, slashed, effective_balance, activation_epoch, exit_epoch } =
+            entry.validator;
         let active = entry.status.starts_with("active_");
         let pending = entry.status.starts_with("pending_");
+        // A validator also has this status for one epoch after its stake is complete.
+        let lacks_stake = entry.status == "pending_initialized"
+            && effective_balance.is_none_or(|balance| balance < MIN_ACTIVATION_BALANCE);
         let waiting = pending.then(|| match activation_epoch {
+            _ if lacks_stake => ActivationStatus::Unfunded,
             Some(epoch) if epoch != Epoch::FAR_FUTURE => ActivationStatus::ScheduledFor(epoch),
             _ => ActivationStatus::Queued,
         });
@@ -474,12 +483,24 @@ mod tests {
         ] {
             let entry: ValidatorEntry = serde_json::from_value(serde_json::json!({
                 "index": "3", "status": status,
-                "validator": { "pubkey": format!("0x{}", "ab".repeat(48)), "slashed": false, "activation_epoch": activation.to_string() },
+                "validator": { "pubkey": format!("0x{}", "ab".repeat(48)), "slashed": false, "activation_epoch": activation.to_string(),
+                    "effective_balance": "32000000000" },
             }))
             .unwrap();
             let record = ValidatorRecord::from(entry);
             assert_eq!((record.active, record.pending_activation), (active, waiting), "{status}");
         }
+    }
+
+    #[test]
+    fn validator_with_only_its_first_deposit_is_not_queued() {
+        let entry: ValidatorEntry = serde_json::from_value(serde_json::json!({
+            "index": "3", "status": "pending_initialized",
+            "validator": { "pubkey": format!("0x{}", "ab".repeat(48)), "slashed": false, "effective_balance": "1000000000" },
+        }))
+        .unwrap();
+        let record = ValidatorRecord::from(entry);
+        assert_eq!(record.pending_activation, Some(ActivationStatus::Unfunded));
     }
 
     #[test]

@@ -1,5 +1,6 @@
 import type { ExitReply, ExitRequest } from "$api";
 
+import texts from "../../../messages/en.node.json";
 import type { Clock } from "../../lib/clock";
 import { Failure } from "../backend";
 import { pubkeyOf, type FakeCluster } from "./world";
@@ -22,7 +23,7 @@ export class FakeExits {
     const about = validators.join();
     if (nonce === null) {
       this.#asked = { about, nonce: `nonce ${++this.#nonces}`, untilMs: this.clock.now() + THINKING_MS };
-      return { agreed: false, nonce: this.#asked.nonce };
+      return { agreed: false, nonce: this.#asked.nonce, warnings: safeWarnings(cluster) };
     }
     const asked = this.#asked;
     this.#asked = null;
@@ -43,6 +44,13 @@ export class FakeExits {
       if (exit !== undefined) cluster.exits.set(index, { ...exit, stage: "on_chain" });
     });
   }
+}
+
+/** The warnings about a shared stake's Safe that come with every kind of exit. */
+export function safeWarnings(cluster: FakeCluster | undefined): string[] {
+  if (cluster?.shared?.view().obstacle?.kind !== "changed") return [];
+  const change = `${texts["shared.safeChange.owners"]} ${texts["shared.safeChange.threshold"]}`;
+  return [texts["shared.caution.exitIntoChangedSafe"].replace("{change}", change)];
 }
 
 /** Adds an operator's signature to an exit. */

@@ -21,6 +21,7 @@ import type { Clock } from "../../lib/clock";
 import { amountIn } from "../../model/currency";
 import { blocksAnother } from "../../model/stake";
 import { Failure } from "../backend";
+import { safeWarnings } from "./exits";
 import { announce, FOLDER } from "./deposits";
 import { pubkeyOf, type World } from "./world";
 
@@ -123,6 +124,10 @@ export class FakeStake {
       if (this.world.failsForkCheck) warnings.push(FORK_RISK);
       warnings.push(texts["stake.warning.izar"]);
     }
+    if (order.kind === "force_exit")
+      warnings.push(
+        ...safeWarnings(this.world.clusters.find(({ validators }) => validators.includes(order.validator))),
+      );
     const reply = {
       title: titleOf(order),
       effects: effectsOf(order),

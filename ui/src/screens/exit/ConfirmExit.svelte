@@ -10,6 +10,7 @@
   import { count, t } from "../../lib/messages";
   import type { Query } from "../../model/query.svelte";
   import { signaturesNeeded } from "../../model/share";
+  import Warnings from "../stake/Warnings.svelte";
   import { isLast, nameOf, namesOf, phraseFor, exitState } from "./exit";
 
   /**
@@ -25,7 +26,7 @@
   }: {
     validators: readonly ValidatorDetail[];
     cluster: ClusterView;
-    /** The parent's exit request, whose reply holds the nonce. */
+    /** The parent's exit request, whose reply holds the nonce and the node's warnings. */
     exit: Query<"exit">;
     /** Sends the exit request. Pass `null` to get a nonce, or the nonce to sign the exits. */
     ondecide: (nonce: string | null) => void;
@@ -73,6 +74,7 @@
     {:else if nonce === null}
       <Skeleton rows={2} />
     {:else}
+      <Warnings warnings={exit.latest?.warnings ?? []} />
       <TypedPhrase
         phrase={phraseFor(validators)}
         act={t("exit.act")}

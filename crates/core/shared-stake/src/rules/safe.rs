@@ -10,7 +10,8 @@ use super::Rules;
 use crate::contracts::Contract;
 use crate::plan::check_network;
 use crate::reading::{AccountState, Reading, SafeState};
-use crate::refusal::{Refusal, SafeChange, require};
+use crate::refusal::{Refusal, require};
+use crate::safe_change::{SafeChange, SafeChanges};
 
 /// Proof that the Safe has the published code, the confirmed owners and the plan's threshold, and
 /// has no module, guard or fallback handler. Only [`Rules::verify`] creates one.
@@ -48,7 +49,7 @@ impl Rules<'_> {
     /// that code does what the signed transaction says, whatever the Safe's settings are.
     pub(super) fn require_known_code(&self) -> Result<&SafeState, Refusal> {
         let safe = self.require_created()?;
-        require(safe.has_known_code(self.reading), Refusal::Changed(SafeChange::Code))?;
+        require(safe.has_known_code(self.reading), Refusal::Changed(SafeChange::Code.into()))?;
         Ok(safe)
     }
 
@@ -74,12 +75,22 @@ impl Rules<'_> {
     }
 
     /// How the Safe has been changed outside Hearth, if at all. A change raises a critical alert.
-    pub fn safe_change(&self) -> Option<SafeChange> {
+    pub fn safe_change(&self) -> Option<SafeChanges> {
         let safe = self.require_created().ok()?;
-        match safe.first_difference(self.reading, self.state.plan().threshold()) {
-            None if self.has_other_owners() => Some(SafeChange::Owners),
-            change => change,
+        // Unknown code can report any settings, so they mean nothing.
+        if !safe.has_known_code(self.reading) {
+            return Some(SafeChange::Code.into());
         }
+
+        let checks = [
+            (SafeChange::Owners, self.has_other_owners()),
+            (SafeChange::Threshold, safe.threshold != u64::from(self.state.plan().threshold())),
+            (SafeChange::Module, safe.has_modules),
+            (SafeChange::Guard, safe.guard != [0; 32]),
+            (SafeChange::FallbackHandler, safe.fallback_handler != [0; 32]),
+        ];
+        let found = checks.into_iter().filter(|(_, is_changed)| *is_changed);
+        SafeChanges::new(found.map(|(change, _)| change))
     }
 
     /// The call that creates the Safe or, if `reserve` is set, that member's reserve.

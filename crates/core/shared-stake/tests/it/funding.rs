@@ -60,8 +60,8 @@ fn payment_needs_the_published_contracts_and_an_unchanged_safe() {
     );
     refuses(&|it| it.code.factory = empty, Refusal::Contract(Contract::Factory));
     refuses(&|it| it.code.multi_send = empty, Refusal::Contract(Contract::MultiSend));
-    let mut finds = |change: &dyn Fn(&mut SafeState), found| {
-        refuses(&|it| change(it.safe.contract.as_mut().unwrap()), Refusal::Changed(found));
+    let mut finds = |change: &dyn Fn(&mut SafeState), found: SafeChange| {
+        refuses(&|it| change(it.safe.contract.as_mut().unwrap()), Refusal::Changed(found.into()));
     };
     finds(&|it| it.code_hash = empty, SafeChange::Code);
     finds(&|it| it.singleton[31] ^= 1, SafeChange::Code);

@@ -100,16 +100,16 @@ fn changed_safe_pays_out_unless_its_code_is_unknown_and_warns_before_the_exit() 
     let mut world = rewarded();
     let hash = world.agree(&PAYOUT);
     world.chain.mine().contract().has_modules = true;
-    assert_eq!(world.node(0).rules().safe_change(), Some(SafeChange::Module));
+    assert_eq!(world.node(0).rules().safe_change(), Some(SafeChange::Module.into()));
     assert_eq!(world.execute(0, hash), Ok(true));
     world.chain.reorganize(1);
 
     world.chain.mine().contract().singleton = [1; 32];
-    assert_eq!(world.propose(&PAYOUT), Err(Refusal::Changed(SafeChange::Code)));
-    assert_eq!(world.execute(0, hash), Err(Refusal::Changed(SafeChange::Code)));
+    assert_eq!(world.propose(&PAYOUT), Err(Refusal::Changed(SafeChange::Code.into())));
+    assert_eq!(world.execute(0, hash), Err(Refusal::Changed(SafeChange::Code.into())));
     assert_eq!(
         world.propose(&EXIT).unwrap().warnings,
-        [Warning::ExitIntoChangedSafe(SafeChange::Code)]
+        [Warning::ExitIntoChangedSafe(SafeChange::Code.into())]
     );
     world.run(&EXIT);
 }
@@ -218,7 +218,7 @@ fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
         for member in 0..3 {
             world.nodes[member].restore();
             world.nodes[member].pruned = world.chain.blocks.len();
-            assert_eq!(world.node(member).rules().safe_change(), Some(SafeChange::Owners));
+            assert_eq!(world.node(member).rules().safe_change(), Some(SafeChange::Owners.into()));
             world.node(member).confirm(account(1, 1)).unwrap();
         }
         let review = world.propose(&request).unwrap();

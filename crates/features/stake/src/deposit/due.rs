@@ -42,6 +42,14 @@ pub(crate) struct DueDeposit {
 }
 
 impl DueDeposit {
+    /// Every validator that a transaction or a file for this deposit can fund.
+    pub(crate) fn validators(&self) -> Vec<ValidatorPubkey> {
+        match &self.batch {
+            Some(batch) => batch.validators.clone(),
+            None => vec![self.subject.validator],
+        }
+    }
+
     pub(crate) fn is_first_deposit(&self) -> bool {
         self.batch.as_ref().is_some_and(|batch| batch.remaining_amount.is_none())
     }

@@ -46,6 +46,7 @@ pub fn exit_without_node(chain_id: u64, validator: &str) -> Result<PrepareStakeR
 
     let mut explanation = explain_unchecked_exit(&checked);
     explanation.add_caution(explain_sender(&checked));
+    explanation.warnings.push(text!("stake.warning.safeWithoutNode"));
     let reply = explanation.into_reply(checked.hash());
     Ok(PrepareStakeReply {
         transaction: Some(checked.transaction(reply.title.clone(), None)),
@@ -163,6 +164,9 @@ impl<H: Host> StakeService<H> {
         let warnings = &mut explanation.warnings;
         warnings.extend(overruled_refusal.map(|refusal| refusal.to_string()));
         warnings.extend(copy_warning);
+        if is_exit {
+            warnings.extend(self.safe_exit_warning(&clusters, checked.validator).await);
+        }
 
         let from_block = contracts.map(|contracts| contracts.head.saturating_add(1));
         let request_wei = fee.and_then(request_value);

@@ -7,9 +7,11 @@
 //! watch     reads the chain
 //! prepare   checks and explains an action, and hands it to the member
 //! change    applies a member's signatures, imported proposals and confirmations
+//! exit      checks the Safe before an exit that isn't a proposal
 //! ```
 
 mod change;
+mod exit;
 mod memory;
 mod prepare;
 mod watch;

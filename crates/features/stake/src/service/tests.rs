@@ -1,4 +1,5 @@
 mod announcements;
+mod exits;
 mod faulty_client;
 mod forks;
 mod log_scans;

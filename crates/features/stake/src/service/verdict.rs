@@ -22,7 +22,7 @@ use tokio::time::timeout;
 
 use super::{Clusters, Host, StakeService};
 use crate::book::Book;
-use crate::concern::{Concern, ForkTimes, fork_risks, unknown_fork_starts};
+use crate::concern::{Concern, ForkRisk, ForkTimes, fork_risks, unknown_fork_starts};
 use crate::deposit::{
     DueDeposit, Finding, PaymentVerdict, agreed_deposit, check_terms, check_top_up, compare_status,
     estimate_activation_ms, next_planned_deposit,
@@ -208,6 +208,8 @@ impl<H: Host> StakeService<H> {
                             .iter()
                             .map(|concern| concern.clone().into_finding(is_first, overrides)),
                     );
+                    let exits = clusters.signed_exit_warnings(&due.validators());
+                    findings.extend(exits.into_iter().map(|warning| Ok(Some(warning))));
                 }
                 PaymentVerdict::decide(due.map(|(due, controller, _)| (due, controller)), &findings)
             }
@@ -257,28 +259,73 @@ impl<H: Host> StakeService<H> {
         concerns
     }
 
+    /// Warns a member of a shared stake, before they pay, about each fork for which the first
+    /// deposit would be refused.
+    pub(super) async fn forks_that_block(&self, id: ClusterId, plan: &StakePlan) -> Vec<String> {
+        let Some(beacons) = self.host.beacons() else { return Vec::new() };
+        let operators = self.host.operators(id);
+        let blocking = |times: &ForkTimes| {
+            let mut risks = fork_risks(times, operators.as_ref());
+            risks.retain(ForkRisk::blocks_first_deposit);
+            risks
+        };
+
+        // Estimating the activation takes a slow read of the deposit queue. So first check whether
+        // any fork would matter if the activation came after it.
+        let states = read_all_beacon_nodes(&beacons, &StateQuery::default()).await;
+        let mut risks = blocking(&self.fork_schedule(&states));
+        if risks.is_empty() {
+            return Vec::new();
+        }
+
+        let source = DepositSource::Cluster(id, plan.clone());
+        let states = Box::pin(self.read_deposit_states(&source)).await;
+        let next = |state: &ChainState| next_planned_deposit(plan, None, &Book::default(), state);
+        match agreed_deposit(&states, next) {
+            Ok(due) if due.is_first_deposit() => {
+                risks = blocking(&self.fork_times(&source, &due, &states));
+            }
+            Ok(_) => return Vec::new(),
+            // The activation stays unknown.
+            Err(_) => {}
+        }
+
+        let warn = |risk| text!("shared.caution.forkBlocksDeposit", risk = Concern::Fork(risk));
+        risks.into_iter().map(warn).collect()
+    }
+
+    /// The dates of the forks, without an estimate of the activation.
+    fn fork_schedule(&self, states: &[Result<ChainState, Refusal>]) -> ForkTimes {
+        let facts = self.host.facts();
+        ForkTimes {
+            now_ms: clock::now().get(),
+            activation_ms: None,
+            gloas_ms: facts.gloas_ms,
+            unknown_ms: unknown_fork_starts(states.iter().flatten(), facts.unknown_fork_ms),
+        }
+    }
+
     fn fork_times(
         &self,
         source: &DepositSource,
         due: &DueDeposit,
         states: &[Result<ChainState, Refusal>],
     ) -> ForkTimes {
-        let facts = self.host.facts();
-        let now_ms = clock::now().get();
-        let unknown_ms = unknown_fork_starts(states.iter().flatten(), facts.unknown_fork_ms);
+        let schedule = self.fork_schedule(states);
+        let now_ms = schedule.now_ms;
 
         // A top-up is for an existing validator. If Gloas is already active, the owner can see
         // whether the validator still works, so only a future Gloas is checked.
         if matches!(source, DepositSource::TopUp(..)) {
-            let gloas_ms = facts.gloas_ms.filter(|gloas_ms| *gloas_ms > now_ms);
-            return ForkTimes { now_ms, activation_ms: Some(now_ms), gloas_ms, unknown_ms };
+            let gloas_ms = schedule.gloas_ms.filter(|gloas_ms| *gloas_ms > now_ms);
+            return ForkTimes { activation_ms: Some(now_ms), gloas_ms, ..schedule };
         }
 
         // The latest estimate counts. If any beacon node has none, the activation is unknown.
         let mut activations =
             states.iter().flatten().map(|state| estimate_activation_ms(due, state));
         let activation_ms = activations.try_fold(now_ms, |latest, next| Some(latest.max(next?)));
-        ForkTimes { now_ms, activation_ms, gloas_ms: facts.gloas_ms, unknown_ms }
+        ForkTimes { activation_ms, ..schedule }
     }
 
     fn deposit_status(&self, source: &DepositSource) -> DepositView {

@@ -115,7 +115,7 @@ impl Session {
     }
 
     /// The rules at the last reading, even if a later read has failed. Use this for display.
-    pub(super) fn last_rules(&self) -> Option<Rules<'_>> {
+    pub(crate) fn last_rules(&self) -> Option<Rules<'_>> {
         Some(self.state().rules(&self.cluster, self.reading.as_ref()?))
     }
 

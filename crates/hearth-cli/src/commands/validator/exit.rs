@@ -26,6 +26,10 @@ pub(crate) struct Arguments {
     /// Don't ask for confirmation.
     #[arg(long, requires = "validators")]
     pub(super) yes: bool,
+    /// Sign even if a cluster's validator doesn't have its full stake. If it ever gets the rest, it
+    /// exits about a day after it's activated.
+    #[arg(long, requires = "validators")]
+    override_stake_check: bool,
     #[command(flatten)]
     pub(super) node: NodeArguments,
     #[command(flatten)]
@@ -62,13 +66,16 @@ pub(super) async fn sign_in_cluster(
         cluster: Some(facts.cluster),
         validators: chosen.iter().map(|validator| validator.pubkey).collect(),
         nonce,
+        override_stake_check: arguments.override_stake_check,
     };
 
-    // Without a nonce, the node signs nothing. It only returns the nonce that confirms the exit.
-    let ExitReply { nonce, .. } = node.exit(request(None)).await?;
+    // Without a nonce, the node signs nothing. It checks the exit, and returns its warnings and the
+    // nonce that confirms it.
+    let ExitReply { nonce, warnings, .. } = node.exit(request(None)).await?;
     if !arguments.node.json {
         output::line(consequences(&facts, &chosen, &names));
     }
+    output::warnings(&warnings);
 
     let phrase = match chosen.as_slice() {
         [one] => format!("exit {}", display_name(one)),
@@ -98,8 +105,8 @@ fn display_name(validator: &ValidatorDetail) -> String {
     validator.index.map_or_else(|| validator.pubkey.abbreviated(), |index| index.to_string())
 }
 
-/// Finds the validators to exit. Those without a deposit are excluded, because the node would store
-/// the request and exit them as soon as they were deposited.
+/// Finds the validators to exit. Those that aren't on the beacon chain can't exit, so `all` leaves
+/// them out.
 fn choose(all: &[ValidatorDetail], wanted: &[String]) -> anyhow::Result<Vec<ValidatorDetail>> {
     let is_deposited =
         |validator: &ValidatorDetail| validator.stage != ValidatorStage::NotDeposited;
@@ -214,6 +221,7 @@ fn state(validator: &ValidatorDetail, needed: u8, names: &OperatorNames) -> Stri
         }
         (ValidatorStage::Unknown, ..) => "unknown".into(),
         (ValidatorStage::NotDeposited, ..) => "not on the beacon chain".into(),
+        (ValidatorStage::Unfunded, ..) => "waiting for the rest of its stake".into(),
         (ValidatorStage::Pending, ..) => "in the activation queue".into(),
         (ValidatorStage::Active, ..) => "active".into(),
     }
@@ -227,7 +235,7 @@ fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail], names: &Operat
             let name = display_name(validator);
             let key = validator.pubkey.abbreviated();
             format!(
-                "Validator {name} ({key}): {}. Its balance goes to {}.",
+                "Validator {name} ({key}): {}. After an exit, its balance goes to {}.",
                 state(validator, facts.needed, names),
                 validator.withdrawal_address
             )

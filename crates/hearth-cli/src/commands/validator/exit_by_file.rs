@@ -1,23 +1,35 @@
 //! `hearth validator exit-by-file`: exits validators when the operators' nodes can't connect.
 //!
 //! Each operator writes their partial signatures to a file. One of them then combines the files,
-//! and submits the exits to a beacon node. Neither step needs a running node.
+//! and submits the exits to a beacon node. Neither step needs a running node, but only a node can
+//! check the Safe of a shared stake.
 
-use std::path::PathBuf;
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use anyhow::bail;
 use clap::{Args, Subcommand};
+use hearth_api::exit::ExitRequest;
 use hearth_cluster::{ActiveValidator, ExitOutcome, ExitSigner};
 use hearth_settings::Settings;
 use hearth_types::Approved;
 
+use super::force_exit::shared_stake_with;
 use crate::data_folder::data_folder;
 use crate::given::path;
 use crate::installation::installation;
 use crate::output;
 use crate::prompt::ask_to_confirm;
+use crate::service::block_on;
 use crate::verify_options::VerifyArguments;
+
+/// How long to wait for a node that may be stuck.
+const NODE_TIMEOUT: Duration = Duration::from_secs(20);
+const SAFE_UNCHECKED: &str = "Hearth can't check this shared stake's Safe unless your node is running its cluster. Exiting \
+     sends the whole stake to the Safe, so first look it up in a block explorer, and make sure that the members \
+     still control it.";
 
 /// Subcommands of `hearth validator exit-by-file`.
 #[derive(Subcommand)]
@@ -80,24 +92,31 @@ impl NodeArguments {
 pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     match command {
         Command::Sign { validators, output, yes, node } => {
-            sign(node.open()?, &validators, &output, yes)
+            let data_dir = node.data_dir.clone();
+            sign(node.open()?, data_dir.as_deref(), &validators, &output, yes)
         }
-        Command::Submit { files, node } => submit(&node.open()?, &files),
+        Command::Submit { files, node } => {
+            let data_dir = node.data_dir.clone();
+            submit(&node.open()?, data_dir.as_deref(), &files)
+        }
     }
 }
 
 fn sign(
     mut signer: ExitSigner,
+    data_dir: Option<&Path>,
     wanted: &[String],
-    file: &std::path::Path,
+    file: &Path,
     yes: bool,
 ) -> anyhow::Result<ExitCode> {
     let chosen = choose(&signer.validators, wanted)?;
+    let warnings = safe_warnings(&signer, data_dir, &chosen)?;
     let chosen = Approved::asked(chosen, |shown| {
         shown.iter().for_each(|validator| output::line(name(*validator)));
         output::line(
             "An exit cannot be undone. Once enough operators have signed, anyone with their files can submit it.",
         );
+        output::warnings(&warnings);
         let phrase = format!("exit {}", output::counted(shown.len(), "validator"));
         (yes || ask_to_confirm(&format!("Exit permanently? Type {phrase} to continue:"), &phrase))
             .then_some(())
@@ -147,7 +166,55 @@ fn choose(all: &[ActiveValidator], wanted: &[String]) -> anyhow::Result<Vec<Acti
     Ok(all.iter().filter(|one| wanted.iter().any(|name| is_named(one, name))).copied().collect())
 }
 
-fn submit(signer: &ExitSigner, files: &[PathBuf]) -> anyhow::Result<ExitCode> {
+/// Asks the node about the Safe of each validator whose stake is shared.
+fn safe_warnings(
+    signer: &ExitSigner,
+    data_dir: Option<&Path>,
+    validators: &[ActiveValidator],
+) -> anyhow::Result<Vec<String>> {
+    let node = crate::node::NodeArguments { data_dir: data_dir.map(Path::to_owned), json: false };
+    let mut warnings = Vec::new();
+    for validator in validators.iter().filter(|one| signer.has_shared_stake(**one)) {
+        let from_node = block_on(ask_for_warnings(&node, *validator))?;
+        warnings.extend(from_node.unwrap_or_else(|| vec![SAFE_UNCHECKED.to_owned()]));
+    }
+    Ok(warnings)
+}
+
+/// The node's warnings about this exit, or `None` if it can't check the exit.
+async fn ask_for_warnings(
+    node: &crate::node::NodeArguments,
+    validator: ActiveValidator,
+) -> Option<Vec<String>> {
+    let ask = async {
+        let cluster = shared_stake_with(&validator.pubkey.to_string(), node).await.ok()??;
+        // Without a nonce, the node signs nothing.
+        let request = ExitRequest {
+            cluster: Some(cluster),
+            validators: vec![validator.pubkey],
+            ..ExitRequest::default()
+        };
+        Some(node.connect().await.ok()?.exit(request).await.ok()?.warnings)
+    };
+    tokio::time::timeout(NODE_TIMEOUT, ask).await.ok()?
+}
+
+fn submit(
+    signer: &ExitSigner,
+    data_dir: Option<&Path>,
+    files: &[PathBuf],
+) -> anyhow::Result<ExitCode> {
+    // The files may have been signed long ago, and the Safe may have changed since.
+    let warnings = safe_warnings(signer, data_dir, &signer.listed_in(files)?)?;
+    output::warnings(&warnings);
+    if !warnings.is_empty()
+        && std::io::stdin().is_terminal()
+        && !ask_to_confirm("Submit the exit anyway? Type yes to continue:", "yes")
+    {
+        output::stderr_line("No exit was submitted.");
+        return Ok(ExitCode::FAILURE);
+    }
+
     let outcomes = signer.submit(files)?;
     if outcomes.is_empty() {
         bail!(

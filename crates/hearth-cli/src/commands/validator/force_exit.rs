@@ -59,7 +59,7 @@ async fn check_network(chain_id: u64, node: &NodeArguments) -> Result<(), UiErro
 }
 
 /// The cluster with this validator, if its stake is shared.
-async fn shared_stake_with(
+pub(super) async fn shared_stake_with(
     validator: &str,
     node: &NodeArguments,
 ) -> Result<Option<ClusterId>, UiError> {

@@ -195,6 +195,7 @@ fn line(
     let state = match validator.stage {
         ValidatorStage::Unknown => "unknown",
         ValidatorStage::NotDeposited => "not found",
+        ValidatorStage::Unfunded => "unfunded",
         ValidatorStage::Pending => "waiting",
         ValidatorStage::Active if validator.exit_ms.is_some() => "exiting",
         ValidatorStage::Active => "active",

@@ -234,7 +234,8 @@ async fn agree(node: &mut Client, view: &ClusterView) -> Result<(), UiError> {
         all.iter().filter(|it| it.exit.as_ref().is_some_and(is_open)).map(|it| it.pubkey).collect();
     if !validators.is_empty() {
         // The first request returns a nonce, and repeating it with that nonce confirms the exit.
-        let request = ExitRequest { cluster, validators, nonce: None };
+        // A friend goes along with any exit that the user has signed.
+        let request = ExitRequest { cluster, validators, nonce: None, override_stake_check: true };
         let nonce = node.exit(request.clone()).await?.nonce;
         node.exit(ExitRequest { nonce, ..request }).await?;
     }

@@ -7,6 +7,8 @@
 //! Most commands just find the cluster with [`ClusterHandles::running`], which fails if it isn't
 //! running or lacks the feature, and pass the request on.
 
+use std::sync::Arc;
+
 use hearth_api::commands::{
     AllowContactReply, AllowContactRequest, AwayReply, AwayRequest, ChangeCharterRequest,
     CharterReply, CharterRequest, ClusterCommands, ClusterRequest, DescribeOperatorReply,
@@ -18,10 +20,12 @@ use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::lido::Lido;
 use hearth_obol_node::{Contacts, typed_fee_recipient};
+use hearth_stake::StakeService;
 use hearth_status::Publisher;
 
 use super::status::StatusHandler;
 use crate::cluster_handles::ClusterHandles;
+use crate::stake::StakeHost;
 
 pub(super) struct ClusterHandler {
     pub(super) publisher: Publisher,
@@ -29,6 +33,8 @@ pub(super) struct ClusterHandler {
     /// Sends messages to operators whose nodes are offline.
     pub(super) contacts: Contacts,
     pub(super) status: StatusHandler,
+    /// Checks an exit before this operator signs it.
+    pub(super) stake: Arc<StakeService<StakeHost>>,
 }
 
 impl ClusterCommands for ClusterHandler {
@@ -75,7 +81,10 @@ impl ClusterCommands for ClusterHandler {
     }
 
     async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {
-        self.clusters.running(request.cluster, Feature::Exits)?.exits.exit(request).await
+        let handles = self.clusters.running(request.cluster, Feature::Exits)?;
+        let warnings = Box::pin(self.stake.check_voluntary_exit(&request)).await?;
+        let reply = handles.exits.exit(request).await?;
+        Ok(ExitReply { warnings, ..reply })
     }
 
     async fn set_fee_recipient(

@@ -130,6 +130,7 @@ impl<H: Host> ActionCall<'_, H> {
     /// Prepares this member's payment into the Safe. The rules decide while the state is locked, so
     /// only one of two simultaneous calls gets the payment.
     async fn pay(&self) -> Prepared {
+        let deposit_warnings = Box::pin(self.deposit_warnings()).await?;
         let (session, reader) = self.read_chain().await?;
         let fee_wei = self.payment_fee(&session, &reader).await;
         let begin = |session: &mut Session| {
@@ -137,6 +138,7 @@ impl<H: Host> ActionCall<'_, H> {
             let payment = rules.verify()?.payment()?;
             let mut reply = self.confirmation_builder(session).payment(&payment);
             reply.fee_wei = fee_wei;
+            reply.sheet.warnings.extend(deposit_warnings);
             reply.sheet.warnings.extend(rules.funding_warning().map(|warning| warning.to_string()));
             if !self.is_confirmed(&reply)? {
                 return Ok(reply);
@@ -337,6 +339,20 @@ impl<H: Host> ActionCall<'_, H> {
             return Ok(None);
         }
         Ok(Some(Refusal::WalletRejects { names: listed(&names) }))
+    }
+
+    /// What a member should know about the later deposit before they pay toward it. Returns nothing
+    /// on the second call, because only the first reply is shown.
+    async fn deposit_warnings(&self) -> Result<Vec<String>, Refusal> {
+        if self.command.seen.is_some() {
+            return Ok(Vec::new());
+        }
+
+        let Session { cluster, deposits, .. } = self.service.session(self.shared).await?;
+        let mut warnings = self.service.forks_that_block(self.shared.id, &deposits).await;
+        let clusters = self.service.clusters().await;
+        warnings.extend(clusters.signed_exit_warnings(&[cluster.validator.pubkey]));
+        Ok(warnings)
     }
 
     /// If the proposal is a deposit, runs the same checks as for any other deposit, and returns

@@ -55,6 +55,22 @@ async fn each_check_of_a_shared_deposit_has_its_own_override_and_only_warns_of_t
     assert_eq!(explain(node, &DEPOSIT, &[]).await.map(warns_of_both), Ok([true; 3]));
 }
 
+#[tokio::test]
+async fn payment_warns_of_a_fork_for_which_the_deposit_would_be_refused() {
+    const DAY_MS: u64 = 86_400_000;
+    let mut all = Members::new(false).await;
+    all.open_payments().await;
+
+    let node = &mut all.nodes[0];
+    for (starts_in_ms, warns) in [(None, false), (Some(600_000), true), (Some(90 * DAY_MS), false)]
+    {
+        node.service.host.unknown_fork_ms = starts_in_ms.map(|ms| clock::now().get() + ms);
+        let warnings = explain(node, &Pay, &[]).await.unwrap();
+        assert_eq!(warnings.contains("would refuse the first deposit"), warns, "{warnings}");
+        assert_eq!(warnings.contains("Too few operators"), warns, "{warnings}");
+    }
+}
+
 // Shows: exit-after-unknown-fork
 #[tokio::test]
 async fn safe_forces_the_exit_with_nodes_that_start_after_an_unknown_fork() {

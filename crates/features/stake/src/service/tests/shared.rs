@@ -175,7 +175,7 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_th
     all.chain.fund(safe, ETH);
     all.advance(2);
     let node = &mut all.nodes[3];
-    assert_eq!(node.explain(Pay).await, Err(Rule::Changed(SafeChange::Module).to_string()));
+    assert_eq!(node.explain(Pay).await, Err(Rule::Changed(SafeChange::Module.into()).to_string()));
     node.explain(Propose { proposal: PAYOUT }).await.unwrap();
     assert!(node.view().await.allows(SharedKind::ForceExit));
     node.service.host.execution_client = None;

@@ -152,11 +152,14 @@ pub(super) fn update_validators(
                 validator.paid_out = record.paid_out;
                 validator.activation_ms = match record.pending_activation {
                     Some(ActivationStatus::ScheduledFor(epoch)) => start(epoch),
-                    Some(ActivationStatus::Queued) | None => None,
+                    Some(ActivationStatus::Unfunded | ActivationStatus::Queued) | None => None,
                 };
                 validator.stage = match record {
                     record if record.slashed => ValidatorStage::Slashed,
                     record if record.active => ValidatorStage::Active,
+                    record if record.pending_activation == Some(ActivationStatus::Unfunded) => {
+                        ValidatorStage::Unfunded
+                    }
                     record if record.pending_activation.is_some() => ValidatorStage::Pending,
                     _ => ValidatorStage::Inactive,
                 };
