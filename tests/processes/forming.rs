@@ -456,13 +456,6 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         &["--split-validators", &known.to_string(), "was skipped"],
     );
 
-    // Without an execution client, the node can't rule out that the validator belongs to a pool.
-    assert_ends(
-        sam.create(&format!("{options} --split-validators 0")),
-        false,
-        &["Rocket", "recreate", "--fee-recipient"],
-    );
-
     // A failed attempt to join another cluster doesn't get in the way.
     let maya = &mut lobby.all[1];
     let withdrawn = maya.invites(maya.plan(1)).await;

@@ -40,8 +40,8 @@ impl<H: Host> StakeService<H> {
         partition_splittable(&keys, state.as_ref(), &self.clusters().await.validators)
     }
 
-    /// If the validators in `reply` may belong to a staking pool, adds a warning and requires the
-    /// user to enter a fee recipient.
+    /// If the validators in `reply` may belong to a staking pool, adds a warning. If they withdraw to
+    /// an unrecognized contract, the user must also enter a fee recipient.
     pub async fn check_for_pool(&self, reply: &mut OpenKeystoresReply) {
         let Some(Ok(address)) = reply.withdrawal_address.as_deref().map(str::parse) else { return };
         let controller = match self.chain_id(None) {
@@ -50,7 +50,9 @@ impl<H: Host> StakeService<H> {
         };
 
         let warning = pool_warning(&controller);
-        reply.needs_fee_recipient = warning.is_some();
+        // A split has never needed an execution client, so an unchecked address only gets the warning.
+        reply.needs_fee_recipient =
+            warning.is_some() && !matches!(controller, Controller::Unknown(_));
         reply.warning = joined([warning, reply.warning.take()]);
     }
 

@@ -21,9 +21,9 @@ async fn validator_of_an_unknown_contract_gets_no_default_fee_recipient() {
     node.service.host.execution_client = None;
     let unchecked = check(node, node.wallet).await;
 
+    assert!(contract.needs_fee_recipient && !unchecked.needs_fee_recipient);
     for (reply, reason) in [(contract, "doesn't recognize"), (unchecked, "can't tell")] {
         let warning = reply.warning.unwrap();
-        assert!(reply.needs_fee_recipient, "{warning}");
         for part in [reason, "wrong fee recipient", "recreate keys", "An earlier warning."] {
             assert!(warning.contains(part), "{part}: {warning}");
         }
