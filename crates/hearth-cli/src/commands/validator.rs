@@ -101,8 +101,8 @@ pub(crate) enum Command {
     /// While the chain isn't finalizing, a node may also wait for the other operators to confirm
     /// its earlier attestations. If one of them stays offline or runs Charon, this command ends the
     /// wait. Only use it if this node's signing history has never been lost or restored, even from
-    /// a snapshot, and no other client has used its key shares. Otherwise the validators could be
-    /// slashed.
+    /// a snapshot, this node has attested with its current key shares, and no other client has used
+    /// the keys since. Otherwise the validators could be slashed.
     ///
     /// Never end that wait for a split key before the cluster has attested for it. The validator
     /// could be slashed for an attestation by its old client, even with an imported history. The

@@ -41,9 +41,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                  stop that client. It's usually the one that had the full key before the cluster did. The \
                  validators are at risk for as long as it's running.\n\
                  If this node is waiting because the chain isn't finalizing, only continue if its signing \
-                 history has never been lost or restored, and no other client has used its key shares. Never \
-                 continue for a split key that the cluster hasn't attested with yet, because the validator \
-                 could be slashed. That wait ends once the chain justifies a new checkpoint.\n\
+                 history has never been lost or restored, it has attested with its current key shares, and no \
+                 other client has used the keys since. Never continue for a split key that the cluster \
+                 hasn't attested with yet, because the validator could be slashed. \
+                 That wait ends once the chain justifies a new checkpoint.\n\
                  If you're an SSV operator, ask the validators' owner first. See `hearth validator resume \
                  --help`.",
             );
