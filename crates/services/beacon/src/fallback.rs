@@ -127,7 +127,7 @@ impl BeaconNodes {
         Answer: Future<Output = Result<T, BeaconError>>,
     {
         let nodes = ranked(&self.statuses.borrow(), epoch);
-        let FirstAnswer { answer, overtaken } =
+        let (answer, overtaken) =
             self.ask_in_order(nodes, Limits::until(deadline), FALLBACK_DELAY, epoch, ask).await?;
         self.mark_slow(overtaken);
         Ok(answer)
@@ -149,11 +149,12 @@ impl BeaconNodes {
     {
         let epoch = self.spec.epoch_of(slot);
         let nodes = ranked_by_head(&self.statuses.borrow(), epoch, slot);
-        Ok(self.ask_in_order(nodes, limits, fallback_delay, Some(epoch), ask).await?.answer)
+        Ok(self.ask_in_order(nodes, limits, fallback_delay, Some(epoch), ask).await?.0)
     }
 
-    /// Asks these nodes in order and then the others, and returns the first successful response.
-    /// The next node is asked when one fails, or after `fallback_delay` without a response.
+    /// Asks these nodes in order and then the others, and returns the first successful response with
+    /// the earlier nodes that it overtook. The next node is asked when one fails, or after
+    /// `fallback_delay` without a response.
     async fn ask_in_order<T, Answer>(
         &self,
         mut nodes: Vec<usize>,
@@ -161,7 +162,7 @@ impl BeaconNodes {
         fallback_delay: Duration,
         epoch: Option<Epoch>,
         ask: impl Fn(Arc<BeaconNode>) -> Answer,
-    ) -> Result<FirstAnswer<T>, BeaconFailure>
+    ) -> Result<(T, Vec<usize>), BeaconFailure>
     where
         Answer: Future<Output = Result<T, BeaconError>>,
     {
@@ -177,7 +178,7 @@ impl BeaconNodes {
 
         let earlier = nodes.into_iter().take_while(|index| *index != first);
         let overtaken = earlier.filter(|index| attempts.ended(*index) == 0).collect();
-        Ok(FirstAnswer { answer, overtaken })
+        Ok((answer, overtaken))
     }
 
     /// Asks the nodes one after the other, without retries, for data that no duty needs.
@@ -217,13 +218,6 @@ impl BeaconNodes {
     fn others_than(&self, nodes: &[usize]) -> Vec<usize> {
         (0..self.nodes.len()).filter(|index| !nodes.contains(index)).collect()
     }
-}
-
-/// The first successful response to a request.
-struct FirstAnswer<T> {
-    answer: T,
-    /// The better-ranked nodes that haven't responded yet.
-    overtaken: Vec<usize>,
 }
 
 /// The attestation data that each node returned, by the node's index. A lower index is preferred.

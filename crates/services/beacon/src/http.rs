@@ -189,13 +189,17 @@ impl Http {
         self.lost_connections.load(Ordering::SeqCst)
     }
 
+    pub(crate) fn count_lost_connection(&self) {
+        self.lost_connections.fetch_add(1, Ordering::SeqCst);
+    }
+
     /// Builds the error for a failed request to this server. Servers often repeat the path or the
     /// login of a request that they reject, so this removes the URL's secrets.
     pub(crate) fn error(&self, route: Route, problem: impl Into<Problem>) -> BeaconError {
         let mut problem = problem.into();
         // With status 502, a proxy reports that its own connection failed.
         if matches!(problem, Problem::Connection(_) | Problem::Status { status: 502, .. }) {
-            self.lost_connections.fetch_add(1, Ordering::SeqCst);
+            self.count_lost_connection();
         }
 
         for message in problem.server_messages_mut() {
@@ -299,17 +303,6 @@ impl Http {
         let request =
             headers.iter().fold(request, |request, (name, value)| request.header(*name, value));
         self.request_body(route, request, timeout).await
-    }
-
-    /// Returns the status of `GET path`, successful or not.
-    pub(crate) async fn status(
-        &self,
-        route: Route,
-        path: &str,
-        timeout: Duration,
-    ) -> Result<u16, BeaconError> {
-        let request = self.client.get(self.base.route(path, None));
-        Ok(self.exchange(route, request, timeout).await?.status)
     }
 
     /// Sends a JSON body with `POST` and returns the body of a successful response. Dropping the

@@ -119,7 +119,7 @@ pub use log_scanner::{
     LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder,
 };
 pub use network::{Difference, unknown_forks};
-pub use node::{BeaconNode, Health};
+pub use node::BeaconNode;
 pub use nodes::{BeaconNodes, ChainEvent, Proposals};
 pub use old_states::RECENT_EPOCHS;
 pub use proxy::ProxyResponse;

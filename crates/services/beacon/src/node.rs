@@ -77,17 +77,6 @@ struct DutyRequest {
     refusals: AtomicU64,
 }
 
-/// Result of `node/health`.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Health {
-    /// Ready.
-    Ready,
-    /// Usable, with old data.
-    Syncing,
-    /// Not started, or broken.
-    NotReady,
-}
-
 pub(crate) const KIB: usize = 1 << 10;
 const GENESIS: Route = Route { name: "/eth/v1/beacon/genesis", limit_bytes: 16 * KIB };
 // Mainnet's is 10 KiB; the blob schedule grows with time.
@@ -96,7 +85,6 @@ const SCHEDULE: Route = Route { name: "/eth/v1/config/fork_schedule", limit_byte
 const VERSION: Route = Route { name: "/eth/v1/node/version", limit_bytes: 16 * KIB };
 const CLIENTS: Route = Route { name: "/eth/v2/node/version", limit_bytes: 16 * KIB };
 const SYNCING: Route = Route { name: "/eth/v1/node/syncing", limit_bytes: 16 * KIB };
-const HEALTH: Route = Route { name: "/eth/v1/node/health", limit_bytes: 16 * KIB };
 const ATTESTATION_DATA: Route =
     Route { name: "/eth/v1/validator/attestation_data", limit_bytes: 16 * KIB };
 const HEADER: Route = Route { name: "/eth/v1/beacon/headers/{block_id}", limit_bytes: 16 * KIB };
@@ -252,15 +240,6 @@ impl BeaconNode {
     pub async fn syncing(&self) -> Result<Syncing, BeaconError> {
         let syncing: Syncing = self.get(SYNCING, SYNCING.name, None, wire::data).await?;
         Ok(Syncing { is_syncing: syncing.is_syncing && syncing.sync_distance > 0, ..syncing })
-    }
-
-    /// `GET node/health`.
-    pub async fn health(&self) -> Result<Health, BeaconError> {
-        Ok(match self.http.status(HEALTH, HEALTH.name, self.timeouts.query).await? {
-            200 => Health::Ready,
-            206 => Health::Syncing,
-            _ => Health::NotReady,
-        })
     }
 
     /// `POST states/head/validators`, in batches. Uses `GET` if the node does not support `POST`.

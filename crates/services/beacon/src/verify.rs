@@ -6,8 +6,8 @@
 
 use std::sync::Arc;
 
-use futures::TryFutureExt as _;
-use futures::future::join_all;
+use futures::future::{join_all, ready};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use hearth_duties::BeaconFailure;
 use hearth_types::Epoch;
 
@@ -75,25 +75,27 @@ impl BeaconNodes {
         &self,
         epoch: Option<Epoch>,
     ) -> Result<Vec<&Arc<BeaconNode>>, BeaconFailure> {
-        let mut candidates = ranked(&self.statuses.borrow(), epoch);
-        if candidates.is_empty() {
-            candidates.extend(0..self.nodes.len());
+        let verify = |index: usize| async move {
+            let node = self.nodes.get(index).ok_or(())?;
+            self.ask_verified(index, Arc::clone(node), epoch, ready(Ok(node))).await.map_err(drop)
+        };
+
+        let usable = ranked(&self.statuses.borrow(), epoch);
+        let verified: Vec<_> =
+            join_all(usable.into_iter().map(verify)).await.into_iter().flatten().collect();
+        if !verified.is_empty() {
+            return Ok(verified);
         }
 
-        let mut checks = Vec::new();
-        for index in candidates {
-            let Some(node) = self.nodes.get(index) else { continue };
-            let check =
-                self.ask_verified(index, Arc::clone(node), epoch, std::future::ready(Ok(node)));
-            checks.push(check.map_err(BeaconFailure::into_detail));
+        // One is enough here, so that a node that hangs doesn't hold up the read.
+        let mut checks: FuturesUnordered<_> = (0..self.nodes.len()).map(verify).collect();
+        while let Some(outcome) = checks.next().await {
+            if let Ok(node) = outcome {
+                return Ok(vec![node]);
+            }
         }
-
-        let outcomes = join_all(checks).await;
-        let verified: Vec<_> = outcomes.iter().flatten().copied().collect();
-        if verified.is_empty() {
-            let reasons: Vec<_> = outcomes.into_iter().filter_map(Result::err).collect();
-            return Err(BeaconFailure::Unreachable(reasons.join("; ")));
-        }
-        Ok(verified)
+        let statuses = self.statuses.borrow();
+        let reasons: Vec<_> = statuses.iter().map(|status| status.unusable_reason(epoch)).collect();
+        Err(BeaconFailure::Unreachable(reasons.join("; ")))
     }
 }

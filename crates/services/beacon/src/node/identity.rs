@@ -44,10 +44,15 @@ impl BeaconNode {
         let genesis = genesis?;
         // A node that hides its version is still usable.
         let version = version.ok();
-        self.reading().take_if(|known| {
+        let outdated = self.reading().take_if(|known| {
             let versions = known.identity.version.as_ref().zip(version.as_ref());
             known.genesis != genesis || versions.is_some_and(|(old, new)| old != new)
         });
+        if outdated.is_some_and(|known| known.genesis != genesis) {
+            // This check may take a while yet. Until then, duties must compare the genesis too.
+            self.http.count_lost_connection();
+        }
+
         if let Some(known) = self.reading().as_mut()
             && read_at.is_some_and(|at| at.elapsed() < max_age)
             && known.lost_connections == lost_connections

@@ -22,7 +22,7 @@ use hearth_types::{
 use serde::Serialize;
 use tokio::time::sleep;
 
-use super::service::BlockOrder;
+use super::service::{BlockOrder, is_already_known};
 use super::{BeaconNode, CONFIG, KIB, json, per_validator};
 use crate::absent_routes::OptionalRoute;
 use crate::batch::Rejection;
@@ -238,13 +238,13 @@ impl BeaconNode {
         let mut rejections =
             match self.submit_batch(PREFERENCES, preferences, Some(ForkName::Gloas)).await {
                 Err(BeaconError { problem: Problem::Status { message, .. }, .. })
-                    if is_duplicate(&message) =>
+                    if is_already_known(&message) =>
                 {
                     Vec::new()
                 }
                 outcome => outcome?,
             };
-        rejections.retain(|rejection| !is_duplicate(&rejection.message));
+        rejections.retain(|rejection| !is_already_known(&rejection.message));
         Ok(rejections)
     }
 
@@ -310,11 +310,4 @@ impl BeaconNode {
     ) -> Result<Vec<Rejection>, BeaconError> {
         self.submit_batch(VOTES, votes, Some(ForkName::Gloas)).await
     }
-}
-
-/// Whether a node rejected preferences because it has them already, for example from another
-/// operator's beacon node. The beacon API has no code for that.
-fn is_duplicate(rejection: &str) -> bool {
-    let words = rejection.to_ascii_lowercase().replace([' ', '_'], "");
-    ["alreadyknown", "alreadyseen", "duplicate"].iter().any(|phrase| words.contains(phrase))
 }

@@ -16,7 +16,6 @@ use hearth_types::{
     SyncDuty, ValidatorIndex, ValidatorRegistration, VoluntaryExit,
 };
 use serde::Serialize;
-use tokio::time::sleep;
 
 use super::{BeaconNode, KIB, json, per_validator};
 use crate::absent_routes::OptionalRoute;
@@ -66,10 +65,6 @@ const PAYLOAD_REVEAL_TIMEOUT: Duration = Duration::from_secs(4);
 /// connection.
 const OPEN_REQUEST_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// Pauses between checks for a block that the node may still be importing. In total, they're
-/// shorter than the timeout for a submission.
-const IMPORT_PAUSES: [Duration; 3] =
-    [Duration::from_millis(250), Duration::from_millis(500), Duration::from_millis(750)];
 /// Explains status 202 in an error message. The node's own reason follows it.
 const NOT_IMPORTED: &str = "forwarded to other nodes, but not imported. ";
 
@@ -232,20 +227,12 @@ impl BeaconNode {
                 Ok(())
             }
             // Otherwise, a 202 is only a success if the node turns out to have the block. Grandine
-            // gives no reason when it already has the block or is still importing it, so a 202
-            // without a reason is checked several times.
+            // also responds like this while it's importing another operator's copy.
             Err(error @ BeaconError { problem: Problem::Status { status: 202, .. }, .. }) => {
-                let pauses = if has_no_reason(&error) { IMPORT_PAUSES.as_slice() } else { &[] };
-                for pause in std::iter::once(&Duration::ZERO).chain(pauses) {
-                    sleep(*pause).await;
-                    if matches!(
-                        self.header(BlockId::Root(proposal.header.root())).await,
-                        Ok(Some(_))
-                    ) {
-                        return Ok(());
-                    }
+                match self.header(BlockId::Root(proposal.header.root())).await {
+                    Ok(Some(_)) => Ok(()),
+                    _ => Err(error),
                 }
-                Err(error)
             }
             answer => answer,
         }
@@ -540,19 +527,14 @@ impl BeaconNode {
     }
 }
 
-/// Whether a 202 came without a message from the node.
-fn has_no_reason(error: &BeaconError) -> bool {
-    matches!(&error.problem, Problem::Status { message, .. } if message == NOT_IMPORTED)
-}
-
 /// Whether a builder must add the payload before the block can be published. That never applies
 /// from Gloas on, when blocks no longer contain their payload.
 fn is_blinded(proposal: &Proposal) -> bool {
     proposal.blinded && proposal.fork < ForkName::Gloas
 }
 
-/// Whether a node rejects a block, an envelope or an exit because it already has it. Each client
-/// uses its own text.
+/// Whether a node rejects a block, an envelope, preferences or an exit because it already has it.
+/// Each client uses its own text.
 pub(crate) fn is_already_known(message: &str) -> bool {
     const KNOWN: [&str; 12] = [
         "alreadyexists",

@@ -27,7 +27,8 @@ pub struct BlockReadSchedule {
 #[derive(Clone, Copy, Debug)]
 struct LastRead {
     ended: UnixMillis,
-    has_failed: bool,
+    /// How many reads in a row have failed.
+    failures: u32,
 }
 
 impl Default for BlockReadSchedule {
@@ -42,14 +43,19 @@ impl BlockReadSchedule {
     pub fn next_read(&self, spec: &ChainSpec, is_urgent: bool) -> Option<UnixMillis> {
         // A running read has taken the state.
         self.state.as_ref()?;
-        let Some(LastRead { ended, has_failed }) = self.last_read else {
+        let Some(LastRead { ended, failures }) = self.last_read else {
             // The first read is due right away.
             return Some(spec.genesis_time);
         };
 
         if is_urgent {
-            // Wait longer after a failure, because the failed read may have been a large one.
-            let pause_ms = spec.slot_ms() / if has_failed { 2 } else { URGENT_READS_PER_SLOT };
+            // A duty may be waiting, so the first retries come as quickly as a duty's. Later ones
+            // wait longer, because a read may be large.
+            let pause_ms = match failures {
+                0 => spec.slot_ms() / URGENT_READS_PER_SLOT,
+                1 | 2 => spec.slot_ms() / 48 * u64::from(failures),
+                _ => spec.slot_ms() / 2,
+            };
 
             // The pause ends early when the next slot begins. A slow read that began in an earlier
             // slot may be about the wrong epoch, so it's followed by no pause at all.
@@ -86,7 +92,9 @@ impl BlockReadSchedule {
         let BlockReadResponse { report, state } = response;
         let has_failed = report.blocks_failure.is_some() || report.rewards_failure.is_some();
         self.state = Some(state);
-        self.last_read = Some(LastRead { ended: now, has_failed });
+        let earlier_failures = self.last_read.map_or(0, |last| last.failures);
+        let failures = if has_failed { earlier_failures.saturating_add(1) } else { 0 };
+        self.last_read = Some(LastRead { ended: now, failures });
         report
     }
 }

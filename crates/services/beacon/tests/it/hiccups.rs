@@ -1,11 +1,11 @@
 //! An error only changes the order of the nodes, and only an answer excludes one. Announcements and
 //! exits follow their own variants of the rule for retries.
 
-use hearth_beacon::{BlockId, Timeouts, connect};
+use hearth_beacon::{AttestationQuery, BlockId, BlockReadSchedule, SearchDepth, Timeouts, connect};
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, SignedDuty};
 use hearth_types::{
     Duty, DutyKind, Epoch, ExecutionAddress, SignatureBytes, SignedObject, Slot, ValidatorIndex,
-    VoluntaryExit,
+    ValidatorPubkey, VoluntaryExit,
 };
 use serde_json::json;
 
@@ -152,6 +152,22 @@ async fn another_genesis_or_version_has_to_be_proved_with_its_configuration() {
 }
 
 #[tokio::test]
+async fn another_genesis_stops_duties_before_the_health_check_has_ended() {
+    let never = std::time::Duration::from_secs(3_600);
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts { query: never, submit: never }).await;
+    move_to_another_network(&node);
+    node.script(SPEC, [Act::Hang]);
+    assert_eq!(node.until_attempt(SPEC, 1, nodes.check()).await, None);
+
+    let mut status = nodes.status();
+    tokio::select! {
+        duties = duties(&nodes) => panic!("{duties:?}"),
+        _ = status.wait_for(|all| !all[0].network_ok) => {}
+    }
+}
+
+#[tokio::test]
 async fn error_does_not_readmit_a_node_that_disagrees_about_a_past_fork() {
     let node = FakeNode::healthy().await;
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
@@ -255,4 +271,26 @@ async fn invalid_exit_is_final_but_a_server_error_is_not() {
         panic!("{response:?}")
     };
     assert!(refusal.to_string().ends_with("too young"), "{refusal}");
+}
+
+#[tokio::test]
+async fn failed_read_of_blocks_is_retried_quickly_twice() {
+    let node = FakeNode::healthy().await;
+    let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+    node.script_all(&server_error());
+    let query = || AttestationQuery {
+        now: Slot::new(34),
+        validators: std::sync::Arc::new([ValidatorPubkey::new([0xa1; 48])].into()),
+        search_depth: SearchDepth::FirstInclusion,
+        doppelganger_checks: [(ValidatorPubkey::new([0xa1; 48]), None)].into(),
+    };
+
+    let mut schedule = BlockReadSchedule::default();
+    let mut now = spec.slot_start(Slot::new(34));
+    for fraction in [48, 24, 2] {
+        let request = schedule.begin(&spec, now, true, query).unwrap();
+        schedule.end(nodes.read_recent_attestations(request).await, now);
+        now = now.saturating_add(spec.slot_ms() / fraction);
+        assert_eq!(schedule.next_read(&spec, true), Some(now));
+    }
 }

@@ -1,9 +1,7 @@
 //! Every route against the responses in `tests/vectors`. Needs no shared vectors.
 
 use crate::support::{Act, FakeNode, ask, connected, respond, submission};
-use hearth_beacon::{
-    BeaconNode, BlockId, CommitteePositions, Health, NotCounted, Problem, Timeouts,
-};
+use hearth_beacon::{BeaconNode, BlockId, CommitteePositions, NotCounted, Problem, Timeouts};
 use hearth_duties::{BeaconRequest, BeaconResponse};
 use hearth_types::{
     Duty, Epoch, ForkName, Root, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
@@ -175,21 +173,6 @@ async fn request_without_a_duty_does_not_change_the_status() {
         assert!(nodes.committees(Slot::new(34)).await.is_err());
     }
     assert_eq!(*nodes.status().borrow(), before);
-}
-
-#[tokio::test]
-async fn health_is_read_from_the_status_code() {
-    let node = FakeNode::healthy().await;
-    let asked = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
-    for (status, expected) in [
-        (200, Health::Ready),
-        (206, Health::Syncing),
-        (503, Health::NotReady),
-        (404, Health::NotReady),
-    ] {
-        node.script("/eth/v1/node/health", [Act::Say(status, String::new())]);
-        assert_eq!(asked.health().await.unwrap(), expected, "{status}");
-    }
 }
 
 #[tokio::test]
