@@ -12,6 +12,7 @@ mod gloas_tests;
 mod imports;
 mod network;
 mod newcomers;
+mod node_memory;
 mod payloads;
 mod preferences;
 mod rates;
@@ -149,6 +150,8 @@ pub struct Chain {
     other_program_ends: Option<Slot>,
     /// The rest of the network's validators.
     network: network::Network,
+    /// What each beacon node has been told since its start.
+    nodes: BTreeMap<BeaconNodeId, node_memory::NodeMemory>,
     /// Blocks, aggregates, the sync committee and exits.
     service: service::Service,
     full_blocks: full_blocks::FullBlocks,
@@ -186,6 +189,7 @@ impl Chain {
             stolen_key: None,
             other_program_ends: None,
             network: network::Network::default(),
+            nodes: BTreeMap::new(),
             service: service::Service::default(),
             full_blocks: full_blocks::FullBlocks::default(),
             imports: imports::Imports::default(),

@@ -175,8 +175,8 @@ impl SharedChain {
     }
 }
 
-/// Beacon node that serves a simulated chain until it is dropped. It starts without any proposer
-/// preferences.
+/// Beacon node that serves a simulated chain until it is dropped. It starts without any
+/// subscriptions, fee recipients or proposer preferences.
 #[derive(Debug)]
 pub struct Server {
     address: SocketAddr,
@@ -208,6 +208,16 @@ impl Server {
 
     /// Same as [`Self::start_as`], on a port that's already open.
     pub fn start_on(chain: SharedChain, port: Port, clients: &BeaconClients) -> Self {
+        Self::start_behind(chain, port, clients, |router| router)
+    }
+
+    /// Same as [`Self::start_on`], behind the layers that `wrap` adds to all endpoints.
+    pub fn start_behind(
+        chain: SharedChain,
+        port: Port,
+        clients: &BeaconClients,
+        wrap: impl FnOnce(Router) -> Router,
+    ) -> Self {
         let address = port.address();
         let chain =
             SharedChain { node: BeaconNodeId(address.port()), stalled_at: Arc::default(), ..chain };
@@ -217,7 +227,7 @@ impl Server {
         }
 
         let stop = CancellationToken::new();
-        let serving = axum::serve(port, router(chain.clone(), clients))
+        let serving = axum::serve(port, wrap(router(chain.clone(), clients)))
             .with_graceful_shutdown(stop.clone().cancelled_owned());
 
         tokio::spawn(async move {
@@ -759,15 +769,15 @@ async fn committees(
 }
 
 async fn submit(
-    State(chain): State<SharedChain>,
+    State(shared): State<SharedChain>,
     headers: HeaderMap,
     Json(attestations): Json<Vec<SingleAttestation>>,
 ) -> Response {
     if !headers.contains_key("eth-consensus-version") {
         return refuse(StatusCode::BAD_REQUEST, "header Eth-Consensus-Version is missing");
     }
-    let mut chain = chain.lock();
-    outcome(attestations.into_iter().map(|attestation| chain.submit(attestation)))
+    let mut chain = shared.lock();
+    outcome(attestations.into_iter().map(|attestation| chain.submit_at(shared.node, attestation)))
 }
 
 async fn sync_duties(
@@ -785,11 +795,11 @@ async fn head_root(State(chain): State<SharedChain>) -> Response {
 }
 
 async fn submit_sync_votes(
-    State(chain): State<SharedChain>,
+    State(shared): State<SharedChain>,
     Json(votes): Json<Vec<SyncCommitteeMessage>>,
 ) -> Response {
-    let mut chain = chain.lock();
-    outcome(votes.iter().map(|vote| chain.submit_sync_vote(vote)))
+    let mut chain = shared.lock();
+    outcome(votes.iter().map(|vote| chain.submit_sync_vote_at(shared.node, vote)))
 }
 
 /// The response to a batch of submissions. As in the beacon API, it's an error that lists the

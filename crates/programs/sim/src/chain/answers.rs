@@ -1,5 +1,6 @@
 //! Responds to beacon node requests from the simulated chain directly, without HTTP.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
@@ -121,32 +122,60 @@ impl Chain {
             }
             BeaconRequest::Aggregates { data, committees } => {
                 let aggregate_for =
-                    |committee| Some((committee, self.aggregate(data.root(), data.slot)?));
+                    |committee| Some((committee, self.aggregate(node, data.root(), data.slot)?));
                 let aggregates = committees.into_iter().filter_map(aggregate_for).collect();
-                BeaconResponse::Aggregates { slot: data.slot, aggregates: Ok(aggregates) }
+                BeaconResponse::Aggregates {
+                    slot: data.slot,
+                    aggregates: refuse_if_empty(aggregates),
+                }
             }
             BeaconRequest::Contributions { slot, beacon_block_root, subcommittees } => {
-                let contribution_for =
-                    |number| Some((number, self.contribution(slot, number, beacon_block_root)?));
+                let contribution_for = |number| {
+                    Some((number, self.contribution(node, slot, number, beacon_block_root)?))
+                };
                 let contributions =
                     subcommittees.into_iter().filter_map(contribution_for).collect();
-                BeaconResponse::Contributions { slot, contributions: Ok(contributions) }
+                BeaconResponse::Contributions {
+                    slot,
+                    contributions: refuse_if_empty(contributions),
+                }
             }
             BeaconRequest::Announce(announcement) => {
                 match announcement {
+                    Announcement::Attesters(attesters) => {
+                        for (duty, is_aggregator) in attesters {
+                            if is_aggregator {
+                                self.subscribe_aggregator(node, duty.slot);
+                            }
+                        }
+                    }
+                    Announcement::SyncMembers { until, members } => {
+                        for member in members {
+                            self.subscribe_sync_member(node, &member.places, until);
+                        }
+                    }
                     Announcement::FeeRecipients(recipients) => {
                         for (validator, recipient) in recipients {
-                            self.prepare(validator, recipient);
+                            self.prepare(node, validator, recipient);
                         }
                     }
                     Announcement::Preferences(signed) => {
                         // The HTTP client doesn't report a rejected repeat either.
                         let _outcome = self.submit_preferences(node, &signed);
                     }
-                    _ => {}
+                    Announcement::Registrations(_) | Announcement::Builders(_) => {}
                 }
                 BeaconResponse::Announced(Ok(()))
             }
         }
+    }
+}
+
+/// A beacon node refuses a request for aggregates or contributions while it has no messages.
+fn refuse_if_empty<K, V>(found: BTreeMap<K, V>) -> Result<BTreeMap<K, V>, BeaconFailure> {
+    if found.is_empty() {
+        Err(BeaconFailure::Refused("no such votes".to_owned()))
+    } else {
+        Ok(found)
     }
 }

@@ -59,7 +59,7 @@ fn fee_recipient_comes_only_from_preferences_that_the_beacon_node_has() {
     let paid =
         |chain: &mut Chain| [NODE, BeaconNodeId(2)].map(|node| produce(chain, node).fee_recipient);
 
-    chain.prepare(PROPOSER, RECIPIENT);
+    chain.prepare(NODE, PROPOSER, RECIPIENT);
     assert_eq!(paid(&mut chain), [NOBODY, NOBODY]);
 
     submit_preferences(&mut chain, good, PROPOSER).unwrap();

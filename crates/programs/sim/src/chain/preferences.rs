@@ -109,7 +109,7 @@ impl Chain {
     }
 
     /// Makes a beacon node forget all preferences that it has received so far.
-    pub fn restart_beacon_node(&mut self, node: BeaconNodeId) {
+    pub(super) fn forget_preferences(&mut self, node: BeaconNodeId) {
         for entry in self.preferences.entries.values_mut() {
             entry.forgotten_by.insert(node);
         }

@@ -46,8 +46,6 @@ pub(super) struct Service {
     /// The chain's validators propose in every slot that is a multiple of this. Others propose in
     /// the rest.
     proposes_every: Option<u64>,
-    /// Fee recipient of each validator, before Gloas.
-    paid: BTreeMap<ValidatorIndex, ExecutionAddress>,
     /// Fee recipient of the builder's blocks, if there is a builder.
     builder: Option<ExecutionAddress>,
     /// Latest registration of each validator with the builder.
@@ -204,11 +202,6 @@ impl Chain {
         slots.map(Slot::new).filter_map(|slot| self.proposer(slot)).collect()
     }
 
-    /// Sets the fee recipient of a validator's blocks before Gloas.
-    pub fn prepare(&mut self, validator: ValidatorIndex, paid: ExecutionAddress) {
-        self.service.paid.insert(validator, paid);
-    }
-
     /// Registers a validator with the builder, or returns why it was rejected. The latest
     /// registration counts.
     pub fn register(
@@ -260,7 +253,7 @@ impl Chain {
         let paid = if self.spec.is_gloas(slot) {
             self.preferences_at(node, slot).map(|preferences| preferences.fee_recipient)
         } else {
-            builder.or(self.service.paid.get(&validator_index).copied())
+            builder.or_else(|| self.nodes.get(&node)?.fee_recipients.get(&validator_index).copied())
         };
         let paid = paid.unwrap_or(ExecutionAddress::new([0; 20]));
 
@@ -341,15 +334,23 @@ impl Chain {
 
     // Aggregates.
 
-    /// Aggregates the attestations for `data_root` that have arrived.
-    pub fn aggregate(&self, data_root: Root, slot: Slot) -> Option<AggregatedAttestation> {
+    /// Aggregates the attestations for `data_root` that have reached a beacon node.
+    pub fn aggregate(
+        &self,
+        node: BeaconNodeId,
+        data_root: Root,
+        slot: Slot,
+    ) -> Option<AggregatedAttestation> {
         let members = self.committee(slot);
         let votes = self
             .branch
             .pool
             .range((slot, ValidatorIndex::new(0))..(slot.next(), ValidatorIndex::new(0)));
-        let votes: Vec<_> =
-            votes.map(|(_, vote)| vote).filter(|vote| vote.data.root() == data_root).collect();
+        let votes: Vec<_> = votes
+            .map(|(_, vote)| vote)
+            .filter(|vote| vote.data.root() == data_root)
+            .filter(|vote| self.receives_attestation(node, slot, vote.attester_index))
+            .collect();
         let data: AttestationData = votes.first()?.data;
 
         let voted =
@@ -453,9 +454,10 @@ impl Chain {
             .collect()
     }
 
-    /// Contribution of a subcommittee for a block, from the messages that have arrived.
+    /// Contribution of a subcommittee for a block, from the messages that have reached a beacon node.
     pub fn contribution(
         &self,
+        node: BeaconNodeId,
         slot: Slot,
         subcommittee: u64,
         head: Root,
@@ -464,8 +466,10 @@ impl Chain {
         let members: Vec<ValidatorIndex> = self.validators().collect();
         let within = (slot, ValidatorIndex::new(0))..(slot.next(), ValidatorIndex::new(0));
         let votes = self.service.sync_votes.range(within).filter(|(_, (root, _))| *root == head);
-        let votes: Vec<(ValidatorIndex, SignatureBytes)> =
-            votes.map(|((_, member), (_, signature))| (*member, *signature)).collect();
+        let votes: Vec<(ValidatorIndex, SignatureBytes)> = votes
+            .map(|((_, member), (_, signature))| (*member, *signature))
+            .filter(|(member, _)| self.receives_sync_vote(node, subcommittee, slot, *member))
+            .collect();
 
         let mut bits = vec![false; usize::try_from(size).ok()?];
         for duty in self.sync_duties(&members) {
@@ -580,7 +584,9 @@ impl Chain {
         now: UnixMillis,
     ) -> Result<(), Rejection> {
         let outcomes: Vec<Result<(), Rejection>> = match finished {
-            SignedDuty::Attestations(all) => all.into_iter().map(|one| self.submit(one)).collect(),
+            SignedDuty::Attestations(all) => {
+                all.into_iter().map(|one| self.submit_at(node, one)).collect()
+            }
             SignedDuty::Block(proposal, signature) => {
                 vec![self.publish_block(&proposal, &signature, now)]
             }
@@ -588,7 +594,7 @@ impl Chain {
                 all.iter().map(|one| self.submit_aggregate(one)).collect()
             }
             SignedDuty::SyncMessages(all) => {
-                all.iter().map(|one| self.submit_sync_vote(one)).collect()
+                all.iter().map(|one| self.submit_sync_vote_at(node, one)).collect()
             }
             SignedDuty::Contributions(all) => {
                 all.iter().map(|one| self.submit_contribution(one)).collect()

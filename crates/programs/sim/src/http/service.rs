@@ -32,25 +32,40 @@ pub(super) fn router() -> Router<SharedChain> {
         .route("/eth/v1/validator/prepare_beacon_proposer", post(prepare))
         .route("/eth/v1/beacon/pool/voluntary_exits", post(submit_exit))
         .route("/eth/v1/validator/register_validator", post(register))
-        // There is no network here, so subscriptions have no effect.
-        .route(
-            "/eth/v1/validator/beacon_committee_subscriptions",
-            post(|| async { StatusCode::OK }),
-        )
+        .route("/eth/v1/validator/beacon_committee_subscriptions", post(subscribe_attesters))
         .route("/eth/v1/validator/sync_committee_subscriptions", post(subscribe_members))
+}
+
+#[derive(Deserialize)]
+struct Attester {
+    slot: Slot,
+    is_aggregator: bool,
+}
+
+async fn subscribe_attesters(
+    State(shared): State<SharedChain>,
+    Json(attesters): Json<Vec<Attester>>,
+) -> StatusCode {
+    let mut chain = shared.lock();
+    for aggregator in attesters.iter().filter(|attester| attester.is_aggregator) {
+        chain.subscribe_aggregator(shared.node, aggregator.slot);
+    }
+    StatusCode::OK
 }
 
 #[derive(Deserialize)]
 struct Member {
     validator_index: ValidatorIndex,
+    sync_committee_indices: Vec<String>,
+    until_epoch: Epoch,
 }
 
 /// Refuses the whole list if any member in it has exited, as Prysm does.
 async fn subscribe_members(
-    State(chain): State<SharedChain>,
+    State(shared): State<SharedChain>,
     Json(members): Json<Vec<Member>>,
 ) -> Response {
-    let chain = chain.lock();
+    let mut chain = shared.lock();
     let now = chain.spec().epoch_of(chain.head());
     if members
         .iter()
@@ -58,6 +73,11 @@ async fn subscribe_members(
         .any(|epoch| epoch <= now)
     {
         return refuse(StatusCode::BAD_REQUEST, "a validator is not active or exiting");
+    }
+
+    for member in members {
+        let places = member.sync_committee_indices.iter().filter_map(|place| place.parse().ok());
+        chain.subscribe_sync_member(shared.node, &Vec::from_iter(places), member.until_epoch);
     }
     StatusCode::OK.into_response()
 }
@@ -165,7 +185,7 @@ async fn aggregate(
     State(chain): State<SharedChain>,
     Query(asked): Query<AggregateQuery>,
 ) -> Response {
-    let aggregate = chain.lock().aggregate(asked.attestation_data_root, asked.slot);
+    let aggregate = chain.lock().aggregate(chain.node, asked.attestation_data_root, asked.slot);
     let none = || refuse(StatusCode::NOT_FOUND, "no such votes");
     aggregate.map_or_else(none, |aggregate| data(json!(aggregate)))
 }
@@ -215,7 +235,8 @@ async fn contribution(
     Query(asked): Query<ContributionQuery>,
 ) -> Response {
     let ContributionQuery { slot, subcommittee_index, beacon_block_root } = asked;
-    let contribution = chain.lock().contribution(slot, subcommittee_index, beacon_block_root);
+    let contribution =
+        chain.lock().contribution(chain.node, slot, subcommittee_index, beacon_block_root);
 
     // Some real clients return an empty contribution when they have no messages.
     let contribution = contribution.or_else(|| {
@@ -265,16 +286,16 @@ struct Preparation {
 }
 
 async fn prepare(
-    State(chain): State<SharedChain>,
+    State(shared): State<SharedChain>,
     Json(prepared): Json<Vec<Preparation>>,
 ) -> Response {
-    let mut chain = chain.lock();
+    let mut chain = shared.lock();
     if chain.spec().is_gloas(chain.head()) {
         return replaced_by_preferences();
     }
 
     for Preparation { validator_index, fee_recipient } in prepared {
-        chain.prepare(validator_index, fee_recipient);
+        chain.prepare(shared.node, validator_index, fee_recipient);
     }
     StatusCode::OK.into_response()
 }
