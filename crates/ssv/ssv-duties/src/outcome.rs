@@ -205,7 +205,7 @@ impl Outcomes {
 }
 
 /// When a duty's result is normally reported: one slot after the duty was due.
-fn result_at(spec: &ChainSpec, duty: Duty) -> UnixMillis {
+pub(crate) fn result_at(spec: &ChainSpec, duty: Duty) -> UnixMillis {
     spec.due(duty).saturating_add(spec.slot_ms())
 }
 

@@ -7,13 +7,16 @@
 use std::sync::Arc;
 
 use hearth_duties::{
-    BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, Stage,
-    visible_fee_recipient,
+    BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, RequestWithDeadline,
+    Stage, visible_fee_recipient,
 };
 use hearth_qbft::Round;
-use hearth_types::{AggregateAndProof, ChainSpec, ContributionAndProof, PayloadStatus, Proposal};
+use hearth_types::{
+    AggregateAndProof, ChainSpec, ContributionAndProof, PayloadStatus, Proposal, UnixMillis,
+};
 
 use super::{Context, DutyRunner, SlotResults};
+use crate::outcome::result_at;
 use crate::output::Output;
 use crate::task::Task;
 use crate::timing::{next_preferences_review, round_end};
@@ -65,8 +68,15 @@ impl DutyRunner {
             // Called for its side effect: a duty that starts before it's due is timed from now.
             self.update_outcomes(context, |outcome| _ = outcome.start_timer_and_elapsed_ms(now));
         }
-        let timeout_slots = 1;
-        self.request_from_beacon(query, timeout_slots, context);
+
+        // The request ends before the duty's result is reported, so that a miss can name the beacon
+        // node's refusal.
+        let duties = self.task.duties(slot).into_iter();
+        let result_times = duties.map(|(duty, _)| result_at(context.spec, duty));
+        let until = result_times.fold(now.saturating_add(context.spec.slot_ms()), UnixMillis::min);
+        context
+            .out
+            .push(Output::BeaconRequest(Some(self.id), RequestWithDeadline { query, until }));
 
         // A block's first round begins when we have the block. But if the request is still being
         // retried after a round's time, the others may need our vote for the next leader. All other
