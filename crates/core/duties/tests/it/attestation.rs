@@ -131,10 +131,12 @@ fn operator_signs_decision_while_its_beacon_node_is_offline() {
     let down = BeaconFailure::Unreachable("connection refused".into());
     let events = operator
         .receive(BeaconResponse::AttestationData { slot: slot(THEIRS), data: Err(down.clone()) });
+    let [trouble, Output::SendBeaconRequest(again)] = &events[..] else { panic!("{events:?}") };
     assert!(matches!(
-        &events[..],
-        [Output::Report(DutyEvent::ChainTrouble { about: "attestation data", failure })] if *failure == down
+        trouble,
+        Output::Report(DutyEvent::ChainTrouble { about: "attestation data", failure }) if *failure == down
     ));
+    assert_eq!(again.query, BeaconRequest::AttestationData { slot: slot(THEIRS) });
     let expected = value(THEIRS, 1, 1);
     assert!(
         sent_kinds(&operator.step(vote_from(THEIRS, MessageKind::PrePrepare, 2, 1, &expected)))

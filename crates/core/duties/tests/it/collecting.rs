@@ -348,6 +348,7 @@ fn useless_partial_makes_no_signer_even_if_it_is_not_needed() {
         let mut outputs = operator.step(partials(2, &[0], data(SLOT, 1)));
         outputs.extend(operator.step(partials(3, &[0], data(SLOT, 1))));
         let _ = operator.combine_all(outputs);
+        let _ = operator.taken(SLOT, 1);
         let _ = operator.step(set(4, SLOT, vec![useless]));
         assert_eq!(operator.verdict(SLOT).1, [share(1), share(2), share(3)], "{name}");
     }

@@ -122,11 +122,6 @@ fn last_stage_and_its_error_determine_the_code() {
             Some((Stage::Collect, "bug_par_sig_db_inconsistent", "2 of 3")),
         ),
         (
-            "no response of the beacon node",
-            completed,
-            Some((Stage::Submit, "broadcast_bn_error", "hasn't responded")),
-        ),
-        (
             "the beacon node refuses",
             submission_refused,
             Some((Stage::Submit, "broadcast_bn_error", "503: busy")),
@@ -274,4 +269,20 @@ fn submitted_duty_has_its_result_at_a_stop_and_an_open_one_has_none() {
         panic!("{outputs:?}")
     };
     assert_eq!(validators.len(), 2);
+}
+
+#[test]
+fn submission_without_a_response_is_only_missed_when_the_duty_expires() {
+    let mut operator = Operator::on_duty(SLOT, 2);
+    completed(&mut operator);
+    assert!(operator.fire(Alarm::ReportResult(duty(SLOT))).is_empty());
+
+    let outputs = operator.fire(Alarm::Expired(duty(SLOT)));
+    let failure = outputs.iter().find_map(|output| match output {
+        Output::Report(DutyEvent::Finished { failure, .. }) => failure.as_ref(),
+        _ => None,
+    });
+    let failure = failure.unwrap();
+    assert_eq!((failure.stage, failure.code.name()), (Stage::Submit, "broadcast_bn_error"));
+    assert!(failure.detail.contains("hasn't responded"), "{failure:?}");
 }
