@@ -13,6 +13,7 @@ mod false_proposals;
 mod full_blocks;
 mod lost_history;
 mod real_clients;
+mod retries;
 mod status;
 
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse};
+use hearth_duties::BeaconRequest;
 use hearth_sim::chain::BranchId;
 use hearth_types::Slot;
 
@@ -98,46 +98,5 @@ impl Route {
             BeaconRequest::Submit { .. } | BeaconRequest::Announce(_) => Self::Submit,
             _ => Self::DutyData,
         }
-    }
-}
-
-/// Response of a beacon node that is syncing.
-pub fn syncing_response(query: BeaconRequest) -> BeaconResponse {
-    let syncing = BeaconFailure::Unreachable("503: the beacon node is syncing".into());
-    match query {
-        BeaconRequest::Validators { .. } => BeaconResponse::Validators(Err(syncing)),
-        BeaconRequest::AttesterDuties { epoch, .. } => {
-            BeaconResponse::AttesterDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::ProposerDuties { epoch } => {
-            BeaconResponse::ProposerDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::ProposalBasis { slot } => {
-            BeaconResponse::ProposalBasis { slot, basis: Err(syncing) }
-        }
-        BeaconRequest::SyncDuties { epoch, .. } => {
-            BeaconResponse::SyncDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::PayloadDuties { epoch, .. } => {
-            BeaconResponse::PayloadDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::PayloadStatus { slot } => {
-            BeaconResponse::PayloadStatus { slot, status: Err(syncing) }
-        }
-        BeaconRequest::AttestationData { slot } => {
-            BeaconResponse::AttestationData { slot, data: Err(syncing) }
-        }
-        BeaconRequest::HeadRoot { slot } => BeaconResponse::HeadRoot { slot, root: Err(syncing) },
-        BeaconRequest::Block { slot, .. } => BeaconResponse::Block { slot, proposal: Err(syncing) },
-        BeaconRequest::Aggregates { data, .. } => {
-            BeaconResponse::Aggregates { slot: data.slot, aggregates: Err(syncing) }
-        }
-        BeaconRequest::Contributions { slot, .. } => {
-            BeaconResponse::Contributions { slot, contributions: Err(syncing) }
-        }
-        BeaconRequest::Submit { duty, finished } => {
-            BeaconResponse::Submitted { duty, validators: finished.count(), outcome: Err(syncing) }
-        }
-        BeaconRequest::Announce(_) => BeaconResponse::Announced(Err(syncing)),
     }
 }

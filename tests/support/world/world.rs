@@ -23,12 +23,13 @@ mod verdict;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
+use beacon_node::OpenRequest;
 use clock::Clock;
 use drills::Drills;
 use faults::Faults;
 pub use faults::{Behaviour, Disturbance};
 use hearth_crypto::SlotOutcome;
-use hearth_duties::{Alarm, BeaconRequest, Combination, DutyEvent, Input, Output, SignReply};
+use hearth_duties::{Alarm, Combination, DutyEvent, Input, Output, SignReply};
 use hearth_obol::wire::DutyGater;
 use hearth_obol_node::signing_gate::GATE_POLL_INTERVAL_MS;
 use hearth_sim::chain::Chain;
@@ -47,6 +48,7 @@ pub use tally::SignedRoots;
 use tally::Tally;
 
 use crate::clients::{Clients, Route};
+use crate::exchange::Hiccups;
 
 /// Slot length of mainnet.
 const SLOT_MS: u64 = 12_000;
@@ -76,8 +78,8 @@ type ProgramIndex = usize;
 enum ProgramEvent {
     /// Input for the instance with this number. Later instances ignore it.
     Input { instance: u32, input: Input },
-    /// The instance with this number tries again to send a payload that waits for its block.
-    HeldRequest { instance: u32, query: BeaconRequest },
+    /// The next step of a request to the beacon nodes.
+    Request(Box<OpenRequest>),
     /// Alarm at the time for which the program has set it.
     Alarm { instance: u32, at: UnixMillis, alarm: Alarm },
     /// Message from another operator.
@@ -159,6 +161,7 @@ pub struct World {
     chain: Chain,
     members: Vec<Member>,
     faults: Faults,
+    hiccups: Hiccups,
     clients: BTreeMap<ProgramIndex, Clients>,
     queue: BTreeMap<(UnixMillis, u64), (ProgramIndex, ProgramEvent)>,
     queued: u64,
@@ -318,9 +321,9 @@ impl World {
             ProgramEvent::Drill => self.drills.begin(program, member, now),
             ProgramEvent::Start => return self.start(program),
             ProgramEvent::Input { instance, input } => member.step(now, instance, input),
-            ProgramEvent::HeldRequest { instance, query } => {
-                if member.instance() == instance {
-                    self.send_beacon_request(program, instance, query);
+            ProgramEvent::Request(request) => {
+                if member.instance() == request.instance {
+                    self.step_request(program, request);
                 }
                 return;
             }
@@ -473,8 +476,9 @@ impl World {
                     }
                     self.schedule(rings, program, ProgramEvent::Alarm { instance, at, alarm });
                 }
-                Output::SendBeaconRequest(question) => {
-                    self.send_beacon_request(program, instance, question.query);
+                Output::SendBeaconRequest(mut request) => {
+                    request.until = clock.reaches(request.until);
+                    self.send_beacon_request(program, instance, request);
                 }
                 Output::Sign(request) => {
                     let at = self.later(SIGNING_MS);

@@ -1,41 +1,69 @@
 //! Responses of the simulated beacon nodes.
 
-use hearth_duties::{BeaconRequest, Input};
+use hearth_duties::{Input, RequestWithDeadline};
 use hearth_sim::chain::ChainView;
 use hearth_types::Slot;
+use rand::RngExt as _;
 
 use super::faults::BeaconNode;
 use super::{BEACON_NODE_MS, ProgramEvent, ProgramIndex, World, number_of};
-use crate::clients::{Clients, Route, syncing_response};
+use crate::clients::{Clients, Route};
+use crate::exchange::{Condition, Exchange, beacon_nodes};
+
+/// A program's request to its beacon nodes.
+#[derive(Debug)]
+pub(super) struct OpenRequest {
+    /// The instance that made it. The request ends when that one stops.
+    pub(super) instance: u32,
+    exchange: Exchange,
+    /// How long the response takes to reach the workflow.
+    latency_ms: u64,
+}
 
 impl World {
-    /// Sends a request to a program's beacon node, and schedules the response. A payload first waits
-    /// for its block's import.
+    /// Restarts both beacon nodes of a program (from 1) without any downtime.
+    pub fn restart_beacon_nodes(&mut self, number: u8) {
+        for node in beacon_nodes(ChainView { number, ..ChainView::default() }) {
+            self.chain.restart_beacon_node(node);
+        }
+    }
+
+    /// Begins a request to a program's beacon nodes. Its deadline is in true time.
     pub(super) fn send_beacon_request(
         &mut self,
         program: ProgramIndex,
         instance: u32,
-        query: BeaconRequest,
+        request: RequestWithDeadline,
     ) {
+        let exchange = self.hiccups.begin(self.chain.spec(), request, self.now);
+        let latency_ms = self.rng.random_range(BEACON_NODE_MS);
+        self.step_request(program, Box::new(OpenRequest { instance, exchange, latency_ms }));
+    }
+
+    /// Makes a request's attempts that are due, and schedules its response or its next step.
+    pub(super) fn step_request(&mut self, program: ProgramIndex, mut request: Box<OpenRequest>) {
         let BeaconNode { number, other_head, old_history, refuses, slower_ms } =
             self.faults.beacon_node(self.now, number_of(program));
         let clients = self.clients_of(program);
         let view = ChainView { number, other_head, old_history, branch: clients.beacon_branch };
-        if let Some(at) = self.chain.held_until(&query, view, self.now) {
-            return self.schedule(at, program, ProgramEvent::HeldRequest { instance, query });
+        let route = Route::for_request(request.exchange.query());
+        let delay_ms = if refuses { None } else { clients.delay_ms(route) };
+        let condition = Condition { view, delay_ms: delay_ms.map(|ms| ms + slower_ms) };
+
+        let now = self.now;
+        let response =
+            request.exchange.step(now, &mut self.chain, condition, |chain, query, view| {
+                chain.answer(query, view, now)
+            });
+        if let Some(response) = response {
+            self.tally.judge.see_response(program, &response);
+            let input = Input::BeaconResponse(response);
+            let event = ProgramEvent::Input { instance: request.instance, input };
+            self.schedule(now.saturating_add(request.latency_ms), program, event);
         }
-
-        let delay_ms = if refuses { None } else { clients.delay_ms(Route::for_request(&query)) };
-        let response = if delay_ms.is_some() {
-            self.chain.answer(query, view, self.now)
-        } else {
-            syncing_response(query)
-        };
-        self.tally.judge.see_response(program, &response);
-
-        let at = self.later(BEACON_NODE_MS).saturating_add(slower_ms + delay_ms.unwrap_or(0));
-        let input = Input::BeaconResponse(response);
-        self.schedule(at, program, ProgramEvent::Input { instance, input });
+        if let Some(at) = request.exchange.next_step() {
+            self.schedule(at, program, ProgramEvent::Request(request));
+        }
     }
 
     /// Shows a program the attestations in a block of its branch.

@@ -22,6 +22,7 @@ use super::member::{Member, MemberConfig};
 use super::memo::Memo;
 use super::tally::Tally;
 use super::{FEE_RECIPIENT, ProgramEvent, SLOT_MS, SLOTS_PER_EPOCH, Traffic, World};
+use crate::exchange::Hiccups;
 
 /// Setup of a simulation. See [`World::seeded`].
 #[derive(Debug)]
@@ -294,6 +295,7 @@ impl World {
             memo: Memo::default(),
             chain,
             faults: Faults::default(),
+            hiccups: Hiccups::seeded(plan.seed),
             clients: BTreeMap::new(),
             queue: BTreeMap::new(),
             queued: 0,

@@ -28,6 +28,7 @@ use super::memory::{Memory, Outside};
 use super::record::Record;
 use super::tricks::Tricks;
 use super::{Behaviour, Frame, Loss};
+use crate::signed_once::SignedOnce;
 
 /// Epochs, and minimum milliseconds, in which a program is silent after it has detected another one
 /// with its key.
@@ -82,6 +83,8 @@ pub(super) struct Member {
     /// All sent votes, over all instances.
     sent_votes: BTreeMap<Subject, BTreeSet<Content>>,
     instance: u32,
+    /// What this instance has signed.
+    signed: SignedOnce<ValidatorPubkey>,
     decisions: Vec<(Duty, Digest)>,
     tricks: Tricks,
     short_form_readers: BTreeSet<OperatorIndex>,
@@ -121,6 +124,7 @@ impl Member {
             detector: None,
             sent_votes: BTreeMap::new(),
             instance: 0,
+            signed: SignedOnce::default(),
             decisions: Vec::new(),
             tricks: Tricks::new(gullible),
             short_form_readers,
@@ -173,6 +177,7 @@ impl Member {
     pub(super) fn crash(&mut self) {
         self.workflow = None;
         self.instance += 1;
+        self.signed = SignedOnce::default();
     }
 
     /// Crashes, and replaces the disk by an empty one or by an earlier copy.
@@ -380,6 +385,12 @@ impl Member {
         }
         let reply = self.record.sign(now, request);
         self.memory.has_signed(&mut self.record);
+        for ((validator, message), (_, signature)) in request.messages.iter().zip(&reply.signatures)
+        {
+            if signature.is_ok() {
+                self.signed.record(request.duty.slot, *validator, *message);
+            }
+        }
         reply
     }
 

@@ -16,6 +16,7 @@ mod proposals;
 mod published;
 mod record;
 mod recorded;
+mod retries;
 mod selection;
 mod signing_gate;
 mod silent_leader;

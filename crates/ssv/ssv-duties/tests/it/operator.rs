@@ -6,9 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use hearth_beacon::{BlockReadRequest, BlockReadResponse};
-use hearth_duties::{
-    BeaconRequest, BeaconResponse, DutyEvent, ProposalTerms, Signable, SignedDuty,
-};
+use hearth_duties::{BeaconResponse, DutyEvent, ProposalTerms, RequestWithDeadline, Signable};
 use hearth_home::Installation;
 use hearth_signer_process::{OpenHistory, Registrations, SignerHandle, SignerState};
 use hearth_slashing::RollbackMarker;
@@ -22,6 +20,7 @@ use hearth_types::{
     ChainSpec, Epoch, Gwei, OperatorIndex, SignatureBytes, SigningRoot, Slot, UnixMillis,
     ValidatorIndex, ValidatorPubkey,
 };
+use hearth_world::signed_once::SignedOnce;
 
 pub(crate) const CONFIG: OperatorConfig = OperatorConfig {
     domain: [0, 0, 0, 0x77],
@@ -46,6 +45,7 @@ pub(crate) struct Operator {
     committees: usize,
     /// Messages that the signer has been asked for.
     asked: BTreeMap<SigningRoot, Signable>,
+    signed: SignedOnce<ValidatorIndex>,
     spec: Arc<ChainSpec>,
     pub(crate) real: operator::Operator,
 }
@@ -68,17 +68,10 @@ pub(crate) struct Effects {
     pub(crate) absent: Option<BTreeSet<OperatorIndex>>,
     pub(crate) has_seen_copy: bool,
     pub(crate) wanted_blocks: Option<BlockReadRequest>,
-    /// Answers of the beacon node, each with its delay in milliseconds.
-    pub(crate) late_answers: Vec<(u64, Input)>,
-    pub(crate) payloads: Vec<PayloadSubmission>,
 }
 
-/// A request to publish a payload, which has to wait for its block's import.
-pub(crate) struct PayloadSubmission {
-    pub(crate) committee: CommitteeId,
-    pub(crate) run: Option<RunId>,
-    pub(crate) query: BeaconRequest,
-}
+/// The committee and the run that have made a request to the beacon nodes.
+pub(crate) type Requester = (CommitteeId, Option<RunId>);
 
 /// Copy of a key, as its file gives one.
 pub(crate) fn copy(key: &OperatorPrivateKey) -> OperatorPrivateKey {
@@ -118,6 +111,7 @@ impl Operator {
             frozen_head: None,
             committees: 0,
             asked: BTreeMap::new(),
+            signed: SignedOnce::default(),
             spec: Arc::clone(spec),
             real: operator::Operator::new(Arc::clone(spec), config, signer, opened, in_use, now)
                 .unwrap(),
@@ -128,15 +122,24 @@ impl Operator {
         self.real.next_tick()
     }
 
-    /// Applies an event. `beacon` returns an answer and its delay in milliseconds.
+    /// Applies an event. `beacon` takes a request, and returns the response if it has one at once.
     pub(crate) fn step(
         &mut self,
         now: UnixMillis,
         news: News,
-        beacon: impl FnMut(BeaconRequest) -> (BeaconResponse, u64),
+        beacon: impl FnMut(Requester, RequestWithDeadline) -> Option<BeaconResponse>,
     ) -> Effects {
         let Self {
-            spec, marker, contested, is_alone, frozen_head, committees, asked, real, ..
+            spec,
+            marker,
+            contested,
+            is_alone,
+            frozen_head,
+            committees,
+            asked,
+            signed,
+            real,
+            ..
         } = self;
         let mut env = TestEnvironment {
             spec,
@@ -148,6 +151,7 @@ impl Operator {
             frozen_head: *frozen_head,
             committees,
             asked,
+            signed,
             effects: Default::default(),
         };
         match news {
@@ -171,10 +175,13 @@ struct TestEnvironment<'a, B> {
     frozen_head: Option<Slot>,
     committees: &'a mut usize,
     asked: &'a mut BTreeMap<SigningRoot, Signable>,
+    signed: &'a mut SignedOnce<ValidatorIndex>,
     effects: Effects,
 }
 
-impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvironment<'_, B> {
+impl<B: FnMut(Requester, RequestWithDeadline) -> Option<BeaconResponse>> Environment
+    for TestEnvironment<'_, B>
+{
     fn now(&self) -> UnixMillis {
         self.now
     }
@@ -205,11 +212,13 @@ impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvir
 
     fn publish(&mut self, committee: CommitteeId, message: &SignedSsvMessage) {
         if message.content.kind == PARTIALS {
-            let items =
-                PartialSignatureMessages::from_ssz_bytes(&message.content.data).unwrap().items;
-            self.effects.signed.extend(
-                items.iter().map(|item| (item.validator, self.asked[&item.root], item.signature)),
-            );
+            let PartialSignatureMessages { slot, items, .. } =
+                PartialSignatureMessages::from_ssz_bytes(&message.content.data).unwrap();
+            for item in &items {
+                let signable = self.asked[&item.root];
+                self.signed.record(slot, item.validator, signable);
+                self.effects.signed.push((item.validator, signable, item.signature));
+            }
         }
         self.effects.sent.push((committee, message.clone()));
     }
@@ -217,18 +226,8 @@ impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvir
     fn perform(&mut self, committee: CommitteeId, output: &Output) -> Option<Input> {
         match output {
             Output::BeaconRequest(run, request) => {
-                let query = request.query.clone();
-                if let BeaconRequest::Submit { finished: SignedDuty::Payload(..), .. } = query {
-                    self.effects.payloads.push(PayloadSubmission { committee, run: *run, query });
-                    return None;
-                }
-
-                let (response, delay_ms) = (self.beacon)(query);
-                let answer = Input::BeaconResponse(committee, *run, response);
-                if delay_ms == 0 {
-                    return Some(answer);
-                }
-                self.effects.late_answers.push((delay_ms, answer));
+                let response = (self.beacon)((committee, *run), request.clone())?;
+                return Some(Input::BeaconResponse(committee, *run, response));
             }
             Output::Sign(job) => self
                 .asked

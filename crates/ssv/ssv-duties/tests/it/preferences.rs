@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use hearth_duties::DutyEvent;
-use hearth_sim::chain::BeaconNodeId;
 use hearth_ssv_duties::ValidationResult::{Accept, Ignore, Reject};
 use hearth_ssv_duties::wire::{
     CONSENSUS, Decode, Encode, PartialSignatureMessage, PartialSignatureMessages, SignedSsvMessage,
@@ -13,6 +12,7 @@ use hearth_testkit::{chain_spec, seeds};
 use hearth_types::{
     ExecutionAddress, ForkName, NonSlashableMessage, ProposerPreferences, Root, SigningRoot, Slot,
 };
+use hearth_world::exchange::beacon_nodes;
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 
@@ -40,11 +40,10 @@ fn operators_without_a_setting_follow_and_a_restarted_beacon_node_still_pays_the
     ] {
         let mut world = committee(1, settings);
         world.run_to(BLOCK - 1);
-        let beacon_nodes = || (0..settings.len() as u16).map(BeaconNodeId);
-        beacon_nodes().for_each(|node| world.chain.restart_beacon_node(node));
+        (0..settings.len()).for_each(|program| world.restart_beacon_nodes(program));
         world.run_to(BLOCK + 2);
 
-        for node in beacon_nodes() {
+        for node in world.programs.iter().flat_map(|program| beacon_nodes(program.view)) {
             assert_eq!(
                 world.chain.preferences_at(node, Slot::new(BLOCK)),
                 Some(honest(&world, expected)),
@@ -135,11 +134,11 @@ fn block_in_the_first_slot_after_the_wait_raises_an_alarm() {
 
 #[test]
 fn leader_that_restarts_together_with_its_beacon_node_leaves_the_block_to_the_next() {
-    const LEADER: u16 = (BLOCK % 4) as u16;
+    const LEADER: usize = (BLOCK % 4) as usize;
     let mut world = committee(1, &[None; 4]);
     world.run_to(KNOWN + 1);
-    world.start(LEADER.into());
-    world.chain.restart_beacon_node(BeaconNodeId(LEADER));
+    world.start(LEADER);
+    world.restart_beacon_nodes(LEADER);
 
     world.run_to(BLOCK + 2);
     assert_eq!(world.chain.paid_in(Slot::new(BLOCK)), Some(RECIPIENT));

@@ -2,9 +2,10 @@
 //! leads the first round.
 
 use hearth_duties::{Announcement, DutyEvent};
-use hearth_sim::chain::{BeaconNodeId, Chain};
+use hearth_sim::chain::Chain;
 use hearth_testkit::{Uplink, chain_spec, seeds};
 use hearth_types::{BlockSizes, Duty, DutyKind, ExecutionAddress, ForkName, Slot, ValidatorIndex};
+use hearth_world::exchange::beacon_nodes;
 
 use crate::committees::world;
 use crate::keys::RECIPIENT;
@@ -66,7 +67,9 @@ fn seeded_full_blocks_are_on_time_with_an_upload_of_5_mbit() {
 fn payload_follows_the_block_of_another_operator_if_the_leader_cannot_submit_its_own() {
     let mut world = committee(1, |chain| chain.with_blocks_every(BLOCK));
     world.programs[LEADER].refuses_blocks = true;
-    world.chain.queue_early_envelopes(world.programs[LEADER].view.node());
+    for node in beacon_nodes(world.programs[LEADER].view) {
+        world.chain.queue_early_envelopes(node);
+    }
 
     world.run_to(BLOCK + 1);
     assert_eq!(decided_round(&world, BLOCK), Some(1));
@@ -85,7 +88,7 @@ fn block_that_pays_the_wrong_address_is_only_proposed_in_the_second_round() {
         world.run_to(BLOCK);
         // These beacon nodes lose the preferences at the last moment.
         for program in restarted {
-            world.chain.restart_beacon_node(BeaconNodeId(*program as u16));
+            world.restart_beacon_nodes(*program);
         }
 
         world.run_to(BLOCK + 1);

@@ -189,8 +189,9 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
         chain.advance(spec.slot_at(now).unwrap());
         let mut next = Some(input);
         while let Some(input) = next {
-            let effects =
-                operator.step(now, input, |query| (answer(&record, query, &mut submitted), 0));
+            let effects = operator.step(now, input, |_, request| {
+                Some(answer(&record, request.query, &mut submitted))
+            });
             sent.extend(effects.sent.iter().map(|(_, message)| message.as_ssz_bytes()));
             let read = |request| read_votes(request, &chain, Some(&Clients::default())).0;
             next = effects.wanted_blocks.map(read).map(News::Blocks);

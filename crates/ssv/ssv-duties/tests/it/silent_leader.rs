@@ -22,10 +22,17 @@ const FIRST_END_MS: u64 = 5_000;
 const SECOND_END_MS: u64 = 7_000;
 
 /// With four validators, each slot has a vote.
-fn world(seed: u64, operators: usize, validators: usize) -> World {
+fn world_with_hiccups(seed: u64, operators: usize, validators: usize) -> World {
     let mut world =
         World::new(seed, chain_spec(ForkName::Gloas, 4), operators, validators, |chain| chain);
     world.delay_ms = 10;
+    world
+}
+
+/// The scripted tests here assert exact times.
+fn world(seed: u64, operators: usize, validators: usize) -> World {
+    let mut world = world_with_hiccups(seed, operators, validators);
+    world.hiccups.disable();
     world
 }
 
@@ -190,7 +197,7 @@ fn early_round_supports_no_other_target() {
 #[test]
 fn seeded_operator_that_chooses_its_listeners_costs_no_round_but_its_own() {
     for seed in seeds(6) {
-        let mut world = world(seed, 4, 4);
+        let mut world = world_with_hiccups(seed, 4, 4);
         let faulty: usize = world.rng.random_range(0..4);
         for program in &mut world.programs {
             program.keeps_timer = world.rng.random_bool(0.4);
@@ -208,7 +215,12 @@ fn seeded_operator_that_chooses_its_listeners_costs_no_round_but_its_own() {
             let (last_round, latest_ms) = if slot % 4 == faulty as u64 {
                 (2, FIRST_END_MS)
             } else {
-                (1, blocks_ms.into_iter().max().unwrap())
+                // After a hiccup, an operator gets its attestation data later than its block.
+                let start = world.spec.slot_start(Slot::new(slot));
+                let data_ms = world.programs.iter().map(|program| {
+                    program.attestation_data_at.millis_since(start).next_multiple_of(STEP_MS)
+                });
+                (1, data_ms.chain(blocks_ms).max().unwrap())
             };
             assert!(
                 round <= last_round && after_ms <= latest_ms,

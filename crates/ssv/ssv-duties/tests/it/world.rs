@@ -5,7 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_crypto::{PublicKey, SecretKey};
-use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, DutyEvent, Signable, SignedDuty};
+use hearth_duties::{
+    Announcement, BeaconRequest, BeaconResponse, DutyEvent, RequestWithDeadline, Signable,
+    SignedDuty,
+};
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_sim::chain::{Chain, ChainView};
 use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
@@ -21,7 +24,8 @@ use hearth_types::{
     ValidatorIndex, ValidatorPubkey,
 };
 use hearth_world::block_source::read_votes;
-use hearth_world::clients::{Clients, Route, RouteFault, syncing_response};
+use hearth_world::clients::{Clients, Route, RouteFault};
+use hearth_world::exchange::{Condition, Exchange, Hiccups, beacon_nodes};
 use hearth_world::judge::{Judge, Signed};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -31,7 +35,7 @@ use crate::colluder::Colluder;
 use crate::contract::{Contract, Split};
 use crate::keys::{RECIPIENT, id, key, operator_set};
 use crate::liar::spoil_partials;
-use crate::operator::{CONFIG, Effects, News, Operator, PayloadSubmission};
+use crate::operator::{CONFIG, Effects, News, Operator, Requester};
 
 /// Longest way of a message in a good network.
 pub(crate) const GOOD_NETWORK_MS: u64 = 100;
@@ -81,6 +85,8 @@ pub(crate) struct Program {
     /// Whether it waits for a silent leader, as an SSV node does. For that, it receives no
     /// selection proofs.
     pub(crate) keeps_timer: bool,
+    /// When it last received attestation data.
+    pub(crate) attestation_data_at: UnixMillis,
     /// Events that no test has taken.
     pub(crate) reports: Vec<DutyEvent>,
     /// Operators that took no part in its last vote.
@@ -93,6 +99,7 @@ pub(crate) struct World {
     pub(crate) spec: Arc<ChainSpec>,
     pub(crate) chain: Chain,
     pub(crate) rng: ChaCha8Rng,
+    pub(crate) hiccups: Hiccups,
     pub(crate) seats: Seats,
     pub(crate) programs: Vec<Program>,
     /// Longest way of a message, in milliseconds.
@@ -123,6 +130,8 @@ pub(crate) struct World {
     now: UnixMillis,
     /// Receiver and content of all that is on its way, by the time of arrival.
     travelling: BTreeMap<(UnixMillis, u64), (usize, Arrival)>,
+    /// How many steps of requests have been scheduled.
+    request_steps: u64,
 }
 
 enum Arrival {
@@ -131,10 +140,10 @@ enum Arrival {
         subnet: u8,
         bytes: Vec<u8>,
     },
-    /// Answer of a slow beacon node.
+    /// Blocks from a slow beacon node.
     Answer(Box<News>),
-    /// The next attempt to publish a payload.
-    Payload(Box<PayloadSubmission>),
+    /// The next step of a request to the beacon nodes.
+    Request(Requester, Box<Exchange>),
 }
 
 impl World {
@@ -173,6 +182,7 @@ impl World {
             now: chain.spec().genesis_time,
             chain,
             rng,
+            hiccups: Hiccups::seeded(seed),
             seed,
             contract: Contract::new(secrets, operators),
             judge: Judge::default(),
@@ -189,6 +199,7 @@ impl World {
             copies: BTreeSet::new(),
             log: Vec::new(),
             travelling: BTreeMap::new(),
+            request_steps: 0,
         }
     }
 
@@ -250,6 +261,7 @@ impl World {
             forges: false,
             unheard_by: BTreeSet::new(),
             keeps_timer: false,
+            attestation_data_at: UnixMillis::default(),
             reports: Vec::new(),
             absent: None,
             signed: Chain::new((*self.spec).clone(), Vec::new()),
@@ -263,6 +275,13 @@ impl World {
         program.read = None;
         program.marker =
             program.operator.take().map(|operator| operator.marker).or(program.marker.take());
+    }
+
+    /// Restarts both beacon nodes of a program without any downtime.
+    pub(crate) fn restart_beacon_nodes(&mut self, program: usize) {
+        for node in beacon_nodes(self.programs[program].view) {
+            self.chain.restart_beacon_node(node);
+        }
     }
 
     /// Gives a validator to another runner in each node, or to none.
@@ -422,7 +441,9 @@ impl World {
         match self.travelling.pop_first().unwrap().1 {
             (to, Arrival::Gossip { from, subnet, bytes }) => self.receive(from, to, subnet, &bytes),
             (to, Arrival::Answer(news)) => self.tell(to, *news),
-            (to, Arrival::Payload(submission)) => self.submit_payload(to, *submission),
+            (to, Arrival::Request(requester, exchange)) => {
+                self.step_request(to, requester, exchange)
+            }
         }
     }
 
@@ -515,52 +536,18 @@ impl World {
     }
 
     pub(crate) fn tell(&mut self, number: usize, news: News) {
-        let Program {
-            operator: Some(operator),
-            view,
-            clients,
-            scheduled_gas_limit,
-            dependent_root,
-            refuses_blocks,
-            is_asleep: false,
-            ..
-        } = &mut self.programs[number]
-        else {
+        let program = &mut self.programs[number];
+        if program.is_asleep {
             return;
-        };
-        let view = ChainView { branch: clients.beacon_branch, ..*view };
-        let Effects {
-            sent,
-            signed,
-            reports,
-            absent,
-            has_seen_copy,
-            wanted_blocks,
-            late_answers,
-            payloads,
-        } = operator.step(self.now, news, |query| {
-            let Some(delay_ms) = clients.delay_ms(Route::for_request(&query)) else {
-                return (syncing_response(query), 0);
-            };
-            if let BeaconRequest::Submit { finished: SignedDuty::Block(..), .. } = query
-                && *refuses_blocks
-            {
-                return (syncing_response(query), 0);
-            }
-            if let BeaconRequest::Block { slot, builders, .. } = &query {
-                self.asked_builders.push((*slot, builders.clone()));
-            }
-            if let BeaconRequest::Announce(announcement) = &query {
-                self.announced.push((number, self.now, announcement.clone()));
-            }
-            let mut response = answer(&mut self.chain, view, self.now, query, &mut self.of_gloas);
-            if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
-                basis.scheduled_gas_limit = scheduled_gas_limit.or(basis.scheduled_gas_limit);
-                basis.dependent_root = dependent_root.unwrap_or(basis.dependent_root);
-            }
-            self.judge.see_response(number, &response);
-            (response, delay_ms)
-        });
+        }
+        // The operator leaves its program for this step, in which its requests need the world.
+        let Some(mut operator) = program.operator.take() else { return };
+        let Effects { sent, signed, reports, absent, has_seen_copy, wanted_blocks } = operator
+            .step(self.now, news, |requester, request| {
+                self.begin_request(number, requester, request)
+            });
+        self.programs[number].operator = Some(operator);
+
         self.copies.extend(has_seen_copy.then_some(number));
         let program = &mut self.programs[number];
         program.reports.extend(reports.iter().cloned());
@@ -573,10 +560,6 @@ impl World {
         }
         sent.into_iter()
             .for_each(|(committee, message)| self.publish(number, committee.subnet(), message));
-        late_answers
-            .into_iter()
-            .for_each(|(delay_ms, input)| self.respond(number, delay_ms, News::Input(input)));
-        payloads.into_iter().for_each(|submission| self.submit_payload(number, submission));
         if let Some(request) = wanted_blocks {
             let slot = self.slot();
             let Program { clients, lacks_blocks, other_blocks, .. } = &mut self.programs[number];
@@ -585,30 +568,80 @@ impl World {
             let chain = other_blocks.as_mut().unwrap_or(&mut self.chain);
             chain.advance(slot);
             let (response, delay_ms) =
-                chain.on(view.branch, |chain| read_votes(request, chain, Some(&clients)));
+                chain.on(clients.beacon_branch, |chain| read_votes(request, chain, Some(&clients)));
             self.respond(number, delay_ms, News::Blocks(response));
         }
     }
 
-    /// Sends a payload to a program's beacon node once that has imported its block.
-    fn submit_payload(&mut self, number: usize, submission: PayloadSubmission) {
-        let Program { view, clients, .. } = &self.programs[number];
-        let view = ChainView { branch: clients.beacon_branch, ..*view };
-        if let Some(at) = self.chain.held_until(&submission.query, view, self.now) {
-            let retry = Arrival::Payload(Box::new(submission));
-            self.travelling.insert((at, self.rng.random()), (number, retry));
-            return;
-        }
-
-        let PayloadSubmission { committee, run, query } = submission;
-        let (response, delay_ms) = match clients.delay_ms(Route::Submit) {
-            Some(delay_ms) => {
-                (answer(&mut self.chain, view, self.now, query, &mut self.of_gloas), delay_ms)
+    /// Begins a request to a program's beacon nodes, and returns the response if they have one at
+    /// once.
+    fn begin_request(
+        &mut self,
+        number: usize,
+        requester: Requester,
+        request: RequestWithDeadline,
+    ) -> Option<BeaconResponse> {
+        match &request.query {
+            BeaconRequest::Block { slot, builders, .. } => {
+                self.asked_builders.push((*slot, builders.clone()));
             }
-            None => (syncing_response(query), 0),
+            BeaconRequest::Announce(announcement) => {
+                self.announced.push((number, self.now, announcement.clone()));
+            }
+            _ => {}
+        }
+        let exchange = Box::new(self.hiccups.begin(&self.spec, request, self.now));
+        self.attempt(number, requester, exchange)
+    }
+
+    fn step_request(&mut self, number: usize, requester: Requester, exchange: Box<Exchange>) {
+        if let Some(response) = self.attempt(number, requester, exchange) {
+            let (committee, run) = requester;
+            self.step(number, Input::BeaconResponse(committee, run, response));
+        }
+    }
+
+    /// Makes a request's attempts that are due, and schedules its next step. Returns the response
+    /// if it arrives now.
+    fn attempt(
+        &mut self,
+        number: usize,
+        requester: Requester,
+        mut exchange: Box<Exchange>,
+    ) -> Option<BeaconResponse> {
+        let program = &self.programs[number];
+        let view = ChainView { branch: program.clients.beacon_branch, ..program.view };
+        let delay_ms = match exchange.query() {
+            BeaconRequest::Submit { finished: SignedDuty::Block(..), .. }
+                if program.refuses_blocks =>
+            {
+                None
+            }
+            query => program.clients.delay_ms(Route::for_request(query)),
         };
-        let input = Input::BeaconResponse(committee, run, response);
-        self.respond(number, delay_ms, News::Input(input));
+
+        let serve = |chain: &mut Chain, query, view| {
+            let mut response = answer(chain, view, self.now, query, &mut self.of_gloas);
+            if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
+                basis.scheduled_gas_limit =
+                    program.scheduled_gas_limit.or(basis.scheduled_gas_limit);
+                basis.dependent_root = program.dependent_root.unwrap_or(basis.dependent_root);
+            }
+            response
+        };
+        let response =
+            exchange.step(self.now, &mut self.chain, Condition { view, delay_ms }, serve);
+
+        if let Some(at) = exchange.next_step() {
+            // Counting leaves the network's random stream as it is.
+            self.request_steps += 1;
+            let step = Arrival::Request(requester, exchange);
+            self.travelling.insert((at, self.request_steps), (number, step));
+        }
+        if let Some(BeaconResponse::AttestationData { data: Ok(_), .. }) = response {
+            self.programs[number].attestation_data_at = self.now;
+        }
+        response.inspect(|response| self.judge.see_response(number, response))
     }
 
     /// Gives a program an answer of its beacon node.

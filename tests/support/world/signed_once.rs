@@ -1,0 +1,58 @@
+//! Checks that a running node signs each message of a duty only once, however often its requests
+//! to the beacon nodes are retried.
+
+use std::collections::BTreeMap;
+
+use hearth_duties::Signable;
+use hearth_types::{NonSlashableMessage, Slot};
+
+/// What a node has signed since its start. `Validator` identifies a validator.
+#[derive(Debug)]
+pub struct SignedOnce<Validator>(BTreeMap<(Slot, Validator, Subject), Signable>);
+
+/// What a message is about. It leaves out the data that comes from a beacon node, because a retry
+/// can return other data.
+#[derive(Debug, Eq, Ord, PartialEq, PartialOrd)]
+enum Subject {
+    Attestation,
+    Block,
+    Payload,
+    PayloadAttestation,
+    Aggregate,
+    SyncMessage,
+    Preferences,
+    /// A validator can have several other messages in a slot, so each is its own subject.
+    Other(NonSlashableMessage),
+}
+
+impl<Validator> Default for SignedOnce<Validator> {
+    fn default() -> Self {
+        Self(BTreeMap::new())
+    }
+}
+
+impl<Validator: Ord> SignedOnce<Validator> {
+    /// Records a signature for a duty of `slot`, and panics if it's the second one.
+    pub fn record(&mut self, slot: Slot, validator: Validator, message: Signable) {
+        let subject = match message {
+            Signable::Attestation(..) => Subject::Attestation,
+            Signable::Block(_) => Subject::Block,
+            Signable::NonSlashable(message) => match message {
+                NonSlashableMessage::Payload { .. } => Subject::Payload,
+                NonSlashableMessage::PayloadAttestation(_) => Subject::PayloadAttestation,
+                NonSlashableMessage::AggregateAndProof { .. } => Subject::Aggregate,
+                NonSlashableMessage::SyncCommitteeMessage { .. } => Subject::SyncMessage,
+                NonSlashableMessage::ProposerPreferences(_) => Subject::Preferences,
+                other => Subject::Other(other),
+            },
+        };
+
+        // Preferences follow the dependent root and the peers' gas limit, so they may change.
+        let may_change = subject == Subject::Preferences;
+        let Some(previous) = self.0.insert((slot, validator, subject), message) else { return };
+        assert!(
+            may_change && previous != message,
+            "second signature for a duty of slot {slot}: {message:?} after {previous:?}"
+        );
+    }
+}
