@@ -137,6 +137,8 @@ fn seeded_dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others
                 });
                 world.delay_ms = 100;
                 world.relays_decisions = true;
+                // An operator that misses the quorum for an attestation suspects a doppelganger.
+                world.relays_partials = true;
             }
             for after_ms in [50, 150, 1_600, 4_050, 4_150, 6_100, 8_100] {
                 world.run_until(world.spec.slot_start(Slot::new(slot)).saturating_add(after_ms));

@@ -11,7 +11,7 @@ use hearth_duties::{
 };
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_sim::chain::{Chain, ChainView};
-use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
+use hearth_ssv_duties::wire::{Encode, PARTIALS, SignedSsvMessage};
 use hearth_ssv_duties::{
     ChainFacts, Directory, Executor, Input, MessageId, OperatorConfig, OwnerEvent, RunnerRole,
     Seats, ValidationResult,
@@ -126,6 +126,8 @@ pub(crate) struct World {
     /// Whether an honest operator passes on a liar's decision that it has accepted, as working
     /// gossip does.
     pub(crate) relays_decisions: bool,
+    /// Whether a liar's partial signatures reach every honest operator, as with working gossip.
+    pub(crate) relays_partials: bool,
     seed: u64,
     now: UnixMillis,
     /// Receiver and content of all that is on its way, by the time of arrival.
@@ -190,6 +192,7 @@ impl World {
             fails_at_once: true,
             colluder: None,
             relays_decisions: false,
+            relays_partials: false,
             delay_ms: GOOD_NETWORK_MS,
             programs: Vec::new(),
             reports: Vec::new(),
@@ -491,6 +494,7 @@ impl World {
             executor: Executor::Committee(self.seats.id()),
         };
         let is_of_vote = message.content.message_id == vote.to_bytes();
+        let is_relayed = self.relays_partials && message.content.kind == PARTIALS;
         let mut unheard_by = self.programs[from].unheard_by.clone();
         // An operator that receives a decision sends none itself, because gossip relays that one.
         let has_listener =
@@ -503,7 +507,7 @@ impl World {
                 continue;
             }
             if self.programs[from].is_honest
-                || (self.programs[to].is_honest && self.rng.random_bool(0.7))
+                || (self.programs[to].is_honest && (self.rng.random_bool(0.7) || is_relayed))
             {
                 let bytes = message.as_ssz_bytes();
                 let at = match self.upload(from, to, bytes.len()) {
