@@ -72,6 +72,8 @@ pub(crate) struct Block {
     pub(crate) is_exiting: bool,
     pub(crate) is_withdrawn: bool,
     pub(crate) rewards: u128,
+    /// Exit fees that came out of the Safe, because the sender didn't bring them.
+    pub(crate) exit_fees: u128,
 }
 
 impl Block {
@@ -318,8 +320,9 @@ impl Chain {
                 if at == 0 { SENTINEL } else { owners[at - 1] }
             );
             owners[at] = abi::from_address(swap.newOwner);
-        } else {
-            block.is_exiting |= to == hearth_model::money::WITHDRAWAL_CONTRACT;
+        } else if to == hearth_model::money::WITHDRAWAL_CONTRACT {
+            block.is_exiting |= block.is_complete();
+            block.exit_fees += value_wei.saturating_sub(call.value_wei).get();
         }
         block.emit(self.plan.safe(), 1, hash, 0);
         block.input = Some((Root::new(hash), call.data.clone()));

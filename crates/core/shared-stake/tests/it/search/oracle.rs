@@ -58,7 +58,7 @@ impl Search {
                 [swap.oldOwner, swap.newOwner].map(|it| chain.holder(abi::from_address(it)));
             assert_eq!(old, new, "a part goes to another member");
         } else {
-            assert!(wei == 0 || (wei <= ETH / 1_000 && settled.is_complete()), "fee without use");
+            assert!(wei == 0 || (wei <= MAX_EXIT_FEE.get() && settled.is_complete()), "fee without use");
         }
     }
 
@@ -101,17 +101,18 @@ impl Search {
         }
     }
 
-    /// The allowed losses: a first deposit that is given up, the fee of an exit, and rounding.
+    /// The allowed losses are a first deposit that is given up, the exit fees that the Safe has
+    /// paid, dust of unknown origin that a payout has divided, and rounding.
     pub(super) fn judge_end(&self) {
         let chain = &self.world.chain;
         let end = chain.head();
         assert!(end.is_complete() || end.deposited_by_safe <= ETH, "a large deposit is lost");
 
-        let fee = if end.is_exiting { MAX_EXIT_FEE.get() } else { 0 };
+        let divided = if end.is_complete() { DUST.get() } else { ROUNDING };
         for (member, money) in end.money.iter().enumerate() {
             let due = chain.due(member, end);
             assert!(
-                money.received + fee + ROUNDING >= due,
+                money.received + end.exit_fees + divided >= due,
                 "{member} lacks money: {money:?}, due {due}"
             );
         }
