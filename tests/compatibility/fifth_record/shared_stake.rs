@@ -37,7 +37,7 @@ use crate::sealed::seal_for_this_computer;
 
 pub(super) const STATE: &str = "shared-stake-state.json";
 /// Enough slots for the practice chain to finalize a block.
-const FINALITY_SLOTS: u64 = 8;
+pub(super) const FINALITY_SLOTS: u64 = 8;
 
 #[tokio::test]
 async fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
@@ -75,7 +75,10 @@ async fn recorded_ledger_is_continued_and_its_signed_deposit_still_executes() {
 
     let rules = state.rules(&cluster, &reading);
     let execution = rules.execute(rules.proposals()[0].hash).unwrap();
-    assert_eq!((execution.review.required_check, execution.review.warnings), (None, Vec::new()));
+    assert_eq!(
+        (execution.review.required_checks, execution.review.warnings),
+        (Vec::new(), Vec::new())
+    );
     chain.pay(&execution.call).unwrap();
     chain.fund(state.plan().safe(), Wei::ETH.get());
     advance(&chain, FINALITY_SLOTS);
@@ -215,7 +218,7 @@ pub(super) fn replay_funding(
     chain
 }
 
-fn advance(chain: &SharedChain, slots: u64) {
+pub(super) fn advance(chain: &SharedChain, slots: u64) {
     for _ in 0..slots {
         let next = chain.lock().head().next();
         chain.advance_to(next);

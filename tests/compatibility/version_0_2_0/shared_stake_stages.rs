@@ -6,22 +6,27 @@
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::{
-    Account, Action, Cluster, FIRST_DEPOSIT, Proposal, Reading, RefundScope, Refusal, Request,
-    Rules, STAKE, SharedStake, Shortfall, Stake, Step, ValidatorLifecycle,
+    Account, Action, Cluster, Entry, FIRST_DEPOSIT, Proposal, Reading, RefundScope, Refusal,
+    Request, Review, Rules, STAKE, SharedStake, Shortfall, Signature, Stake, Step,
+    ValidatorLifecycle,
 };
-use hearth_sim::http::{Server, SharedChain};
+use hearth_sim::http::{Server, SharedChain, practice};
 use hearth_stake::read_safe;
-use hearth_types::{ExecutionAddress, Gwei, MemberIndex, Wei};
+use hearth_types::typed::PRACTICE_WALLETS;
+use hearth_types::{ContractCall, ExecutionAddress, Gwei, MemberIndex, Wei};
 use serde_json::Value;
 
 use super::shared_stake::{
-    STATE, cluster_folder, load_and_save, read_json, recorded_cluster, replay_funding,
+    FINALITY_SLOTS, STATE, advance, cluster_folder, load_and_save, read_json, recorded_cluster,
+    replay_funding,
 };
 use super::{lost, recorded};
 
 const SECOND_DEPOSIT: Gwei = Gwei::new(31_000_000_000);
 const NO_STAKE: Stake =
     Stake::Incomplete { deposited: Gwei::new(0), missing: STAKE, is_settling: false };
+const FIRST_STAKE: Stake =
+    Stake::Incomplete { deposited: FIRST_DEPOSIT, missing: SECOND_DEPOSIT, is_settling: false };
 const FULL_STAKE: Stake = Stake::Complete { balance: STAKE, life: ValidatorLifecycle::Waiting };
 
 #[tokio::test]
@@ -67,10 +72,8 @@ async fn signed_first_deposit_keeps_its_three_signatures_and_still_executes() {
 
 #[tokio::test]
 async fn stake_between_the_deposits_credits_the_exchange_payment_to_its_member() {
-    let stake =
-        Stake::Incomplete { deposited: FIRST_DEPOSIT, missing: SECOND_DEPOSIT, is_settling: false };
     let stored = read_json(&cluster_folder(), STATE);
-    let stage = Stage::open(stored, "32", &[FIRST_DEPOSIT], stake).await;
+    let stage = Stage::open(stored, "32", &[FIRST_DEPOSIT], FIRST_STAKE).await;
     let rules = stage.rules();
     assert_eq!(rules.step(), Step::Deposit);
     assert_eq!(stage.amounts(|account| account.proven), ["11", "7", "9", "5"]);
@@ -118,6 +121,37 @@ async fn stake_with_pruned_logs_treats_the_overpayment_as_money_of_unknown_origi
     assert_eq!(Vec::from_iter(accounts.unknown_executions.iter().map(|it| it.hash)), [None]);
 }
 
+#[tokio::test]
+async fn each_stage_continues_to_a_last_payout_that_returns_every_members_money() {
+    let mut collecting = Stage::open(stage_file("collecting"), "23", &[], NO_STAKE).await;
+    let plan = collecting.state.plan().clone();
+    let from = Some(plan.members()[0].wallet);
+    collecting.send(&ContractCall { from, to: plan.safe(), value_wei: eth("9"), data: Vec::new() });
+    collecting.read(NO_STAKE).await;
+    assert_eq!(collecting.rules().verify().unwrap().payment(), Err(Refusal::AlreadyPaid));
+
+    for mut stage in [collecting, Stage::open(stage_file("signed"), "32", &[], NO_STAKE).await] {
+        stage.execute(&Request::Deposit, FIRST_STAKE).await;
+        stage.execute(&Request::Deposit, FULL_STAKE).await;
+        stage.assert_last_payout().await;
+    }
+
+    // With pruned logs, the members have to say whose the overpayment is.
+    let overpayment = BTreeMap::from([(MemberIndex::new(1), eth("1.5"))]);
+    for (name, assignment) in [("funded", BTreeMap::new()), ("pruned", overpayment)] {
+        let deposits = [FIRST_DEPOSIT, SECOND_DEPOSIT];
+        let mut stage = Stage::open(stage_file(name), "33.5", &deposits, FULL_STAKE).await;
+        let refund =
+            Request::Refund { scope: RefundScope::Excess, assignment, reserved: Vec::new() };
+        assert_eq!(
+            stage.execute(&refund, FULL_STAKE).await,
+            ["0", "1.5", "0", "0"].map(eth),
+            "{name}"
+        );
+        stage.assert_last_payout().await;
+    }
+}
+
 /// A recorded state, after it has read its Safe from a chain again.
 struct Stage {
     state: SharedStake,
@@ -140,6 +174,50 @@ impl Stage {
         state.update_shortfall(&cluster, &reading);
         assert_eq!(state.reported_shortfall(), Shortfall::default());
         Self { state, cluster, chain, reading }
+    }
+
+    fn send(&self, call: &ContractCall) {
+        self.chain.pay(call).unwrap();
+        advance(&self.chain, FINALITY_SLOTS);
+    }
+
+    async fn read(&mut self, stake: Stake) {
+        let server = Server::start(self.chain.clone()).await.unwrap();
+        self.reading = read_safe(&server.execution_url(), &self.state, stake).await.unwrap();
+        self.state.observe(&self.cluster, &self.reading).unwrap();
+    }
+
+    /// All members sign what this node proposes. Returns what each of their wallets has gained.
+    async fn execute(&mut self, request: &Request, stake_afterward: Stake) -> Vec<Wei> {
+        let Review { proposal, hash, .. } = self.rules().propose(request).unwrap();
+        let wallets = self.state.roster().wallets();
+        let sign = |wallet: &ExecutionAddress| practice::sign(*wallet, hash.as_bytes()).unwrap();
+        let signatures =
+            wallets.iter().map(|wallet| Signature::new(sign(wallet)).unwrap()).collect();
+        let entry = Entry { proposal, signatures, trial: None };
+        self.state.import(&self.cluster, &entry.to_string()).unwrap();
+
+        let before = Vec::from_iter(wallets.iter().map(|wallet| self.chain.balance_of(*wallet)));
+        let from = Some(PRACTICE_WALLETS[4]);
+        self.send(&ContractCall { from, ..self.rules().execute(hash).unwrap().call });
+        self.read(stake_afterward).await;
+
+        let gain = |(wallet, before)| Wei::new(self.chain.balance_of(wallet) - before);
+        wallets.into_iter().zip(before).map(gain).collect()
+    }
+
+    /// The stake comes back, along with any rewards that the simulated validator has earned.
+    async fn assert_last_payout(&mut self) {
+        let exited = Stake::Complete { balance: Gwei::new(0), life: ValidatorLifecycle::Exited };
+        self.chain.fund(self.state.plan().safe(), eth("32").get());
+        advance(&self.chain, FINALITY_SLOTS);
+        self.read(exited).await;
+
+        let shares = self.state.plan().divide(self.reading.safe.balance);
+        assert!(shares[0] >= eth("11"));
+        assert_eq!(self.execute(&Request::Payout { reserved: Vec::new() }, exited).await, shares);
+        self.state.update_shortfall(&self.cluster, &self.reading);
+        assert_eq!(self.state.reported_shortfall(), Shortfall::default());
     }
 
     fn rules(&self) -> Rules<'_> {

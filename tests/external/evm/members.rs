@@ -120,7 +120,7 @@ impl<'a> Members<'a> {
         members
     }
 
-    /// Each node restarts, and reads the chain.
+    /// Each node restarts, reads the chain, and sends its note.
     pub(super) fn read(&mut self) {
         let url = self.chain.url();
         let reading = self.runtime.block_on(read_safe(&url, &self.nodes[0].state, self.stake));
@@ -138,6 +138,15 @@ impl<'a> Members<'a> {
             state.update_shortfall(cluster, &reading);
         }
         self.reading = Some(reading);
+        (0..4).for_each(|member| self.send_note(member));
+    }
+
+    fn send_note(&mut self, member: usize) {
+        let Node { cluster, state } = &self.nodes[member];
+        let (author, note) = (cluster.own_node, state.note(cluster));
+        for peer in self.nodes.iter_mut().filter(|node| node.cluster.own_node != author) {
+            peer.state.receive(&peer.cluster, author, &note);
+        }
     }
 
     pub(super) fn settle(&mut self) {
@@ -166,10 +175,7 @@ impl<'a> Members<'a> {
         state
             .add_signature(cluster, message.transaction(), message.signer(), signature)
             .expect("it is valid");
-        let (author, note) = (cluster.own_node, state.note(cluster));
-        for peer in self.nodes.iter_mut().filter(|node| node.cluster.own_node != author) {
-            peer.state.receive(&peer.cluster, author, &note);
-        }
+        self.send_note(member);
     }
 
     pub(super) fn prove(&mut self, member: usize, holder: usize) {
@@ -200,7 +206,9 @@ impl<'a> Members<'a> {
     pub(super) fn claim(&mut self, member: usize, wei: u128) -> Result<(), Refusal> {
         let reading = self.reading().clone();
         let Node { cluster, state } = &mut self.nodes[member];
-        state.record_claim(cluster, &reading, Wei::new(wei))
+        state.record_claim(cluster, &reading, Wei::new(wei))?;
+        self.send_note(member);
+        Ok(())
     }
 
     pub(super) fn shortfalls(&self) -> [Shortfall; 4] {

@@ -1,12 +1,14 @@
 //! Money that leaves the Safe through another tool: a theft, a fair payout, or one that a node
 //! can't verify.
 
-use hearth_shared_stake::{Action, MULTI_SEND, SafeTransaction, Shortfall, Singleton, Transfer};
+use hearth_shared_stake::{
+    Action, MULTI_SEND, RequiredCheck, SafeTransaction, Shortfall, Singleton, Transfer,
+};
 use hearth_types::{ExecutionAddress, Wei};
 use serde_json::json;
 
 use super::anvil::Anvil;
-use super::members::{ETH, EXIT, EXITED, Members, SAVINGS, wallet};
+use super::members::{ETH, EXIT, EXITED, Members, PAYOUT, SAVINGS, wallet};
 
 /// Safe's app appends an identifier of itself to the call.
 const APP_IDENTIFIER: &[u8] = b"\x5a\xfe\x00an identifier of 32 bytes ...";
@@ -53,6 +55,29 @@ fn fair_single_transfers_from_another_tool_are_no_theft() {
         assert_eq!(members.shortfalls(), [Shortfall::default(); 4]);
     }
     assert_everyone_is_paid(&members);
+}
+
+#[test]
+fn absent_members_share_is_not_divided_among_everyone() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = after_exit(Members::on(&anvil));
+    for holder in [0, 2, 3] {
+        members.execute_elsewhere(&members.next_call(wallet(holder), 8 * ETH, Vec::new()), &[]);
+    }
+
+    let accounts = members.rules(1).accounts();
+    let absent = &accounts.members[1];
+    assert_eq!((absent.in_safe, absent.earned), (Wei::from_eth(8), Some(0)));
+    assert_eq!(accounts.unknown_origin, Wei::ZERO);
+
+    let review = members.review(&PAYOUT);
+    assert_eq!(
+        (review.required_checks, review.warnings),
+        (vec![RequiredCheck::CatchUp], Vec::new())
+    );
+    members.decide(&PAYOUT);
+    assert_everyone_is_paid(&members);
+    assert_eq!(members.shortfalls(), [Shortfall::default(); 4]);
 }
 
 #[test]

@@ -23,10 +23,7 @@ const PAYER: MemberIndex = MemberIndex::new(3);
 fn short_payment_from_an_exchange_is_claimed_topped_up_and_confirmed_by_the_signers() {
     let Some(anvil) = Anvil::start() else { return };
     let mut members = after_payment_from_exchange(&anvil);
-    assert_eq!(
-        members.refusal(&Request::Deposit),
-        Refusal::NotFunded { wei: Wei::new(EXCHANGE_FEE) }
-    );
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::NotFunded { wei: Wei::from_eth(8) });
     assert_eq!(
         [0, 3].map(|member| members.rules(member).claimable()),
         [None, Some(Wei::new(FROM_EXCHANGE))]
@@ -35,6 +32,10 @@ fn short_payment_from_an_exchange_is_claimed_topped_up_and_confirmed_by_the_sign
 
     assert!(members.claim(3, 8 * ETH).is_err());
     assert_eq!(members.claim(3, FROM_EXCHANGE), Ok(()));
+    assert_eq!(
+        members.refusal(&Request::Deposit),
+        Refusal::NotFunded { wei: Wei::new(EXCHANGE_FEE) }
+    );
     assert_eq!(due_payment(&members), (EXCHANGE_FEE, None));
     assert_eq!(members.pay(3), Ok(()));
     members.settle();
@@ -83,6 +84,68 @@ fn exchange_payment_is_refunded_after_the_deposit_if_the_member_pays_again() {
     // Only the member who didn't sign has yet to verify whose money that was.
     let unverified = members.shortfalls().map(|it| (it.missing.get(), it.unverified.get()));
     assert_eq!(unverified, [(0, 0), (0, FROM_EXCHANGE), (0, 0), (0, 0)]);
+}
+
+#[test]
+fn one_members_second_payment_does_not_become_anothers_contribution() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = Members::on(&anvil);
+    members.collect(3);
+    // The first member has paid from an exchange too, and the last one hasn't paid.
+    members.transfer(EXCHANGE, 8 * ETH);
+    members.settle();
+    assert_eq!(members.claim(3, 0), Ok(()));
+
+    for member in 0..4 {
+        let deposit = members.rules(member).propose(&Request::Deposit);
+        assert_eq!(deposit, Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));
+    }
+
+    assert_eq!(members.pay(3), Ok(()));
+    members.settle();
+    assert!(members.review(&Request::Deposit).assignment.is_empty());
+    members.deposit();
+    members.decide(&Request::Refund {
+        scope: RefundScope::Excess,
+        assignment: [(MemberIndex::new(0), Wei::from_eth(8))].into(),
+        reserved: Vec::new(),
+    });
+    assert_eq!(members.balances()[0], BALANCE_AFTER_PAYMENT + 8 * ETH);
+}
+
+#[test]
+fn refunding_everyone_includes_a_member_who_paid_from_an_exchange() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = Members::on(&anvil);
+    members.collect(2);
+    members.transfer(EXCHANGE, FROM_EXCHANGE);
+    members.settle();
+    assert_eq!(members.claim(3, FROM_EXCHANGE), Ok(()));
+
+    // Another member's node doesn't know whose money that is, so it asks.
+    let everyone = refund(RefundScope::All);
+    let left_out = RequiredCheck::LeftOut { wei: Wei::new(FROM_EXCHANGE) };
+    assert_eq!(members.review(&everyone).required_checks, [left_out]);
+
+    members.decide(&everyone);
+    assert_eq!(members.balances(), [SAVINGS, SAVINGS, SAVINGS, SAVINGS + FROM_EXCHANGE]);
+    assert_eq!(members.reading().safe.balance, Wei::ZERO);
+}
+
+#[test]
+fn late_payment_from_an_exchange_is_not_shown_as_earnings() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = Members::on(&anvil);
+    members.earn(0);
+    members.transfer(EXCHANGE, 8 * ETH);
+    members.settle();
+
+    assert_eq!(members.rules(0).accounts().members[0].earned, None);
+    assert_eq!(members.review(&PAYOUT).required_checks, [RequiredCheck::Overpayment]);
+
+    members.decide(&assigned_refund(8 * ETH));
+    assert_eq!(members.rules(0).accounts().members[0].earned, Some(0));
+    assert_eq!(members.balances()[3], BALANCE_AFTER_PAYMENT + 8 * ETH);
 }
 
 #[test]

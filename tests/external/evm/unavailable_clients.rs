@@ -23,7 +23,7 @@ fn payout_needs_no_beacon_node_that_shows_the_validator() {
         assert_eq!(members.pay(0), Err(Refusal::StakeComplete));
 
         let review = members.review(&PAYOUT);
-        assert_eq!((review.required_check, review.warnings), (None, Vec::new()));
+        assert_eq!((review.required_checks, review.warnings), (Vec::new(), Vec::new()));
         members.decide(&PAYOUT);
     }
     assert_eq!(members.balances(), [SAVINGS; 4]);
@@ -60,7 +60,7 @@ fn payouts_without_a_finished_log_scan_warn_and_leave_a_known_overpayment() {
     members.receive(4 * ETH);
     let review = members.review(&PAYOUT);
     assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(4) }]);
-    assert_eq!(review.required_check, Some(RequiredCheck::Overpayment));
+    assert_eq!(review.required_checks, [RequiredCheck::Overpayment]);
     let call = members.agree(&PAYOUT);
     assert_eq!(members.send(&call), Ok(()));
 
@@ -68,7 +68,7 @@ fn payouts_without_a_finished_log_scan_warn_and_leave_a_known_overpayment() {
     members.settle();
     assert_eq!(
         members.review(&PAYOUT).warnings,
-        [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }]
+        [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }, Warning::ByShares]
     );
 
     members.reads_logs = true;

@@ -10,7 +10,7 @@ use crate::amount::DUST;
 /// The member's statement that some of the money from unknown senders is theirs, for example
 /// because they paid from an exchange.
 ///
-/// A claim only lowers what the member's own node asks them to pay. The money becomes theirs when
+/// A claim lowers what the member's node asks them to pay, and reports as owed. The money becomes theirs when
 /// the signers of a deposit or a refund confirm it.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Claim {

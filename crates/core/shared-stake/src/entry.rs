@@ -9,7 +9,7 @@
 
 use std::fmt;
 
-use hearth_types::ExecutionAddress;
+use hearth_types::{ExecutionAddress, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{NodeId, Recover};
@@ -74,8 +74,30 @@ pub struct Note {
     /// The most recently executed proposals, newest first. They need no signatures, because the
     /// receiver compares each one's hash with the Safe's execution logs.
     pub executed: Vec<Proposal>,
+    /// What the sender's member still owes, after their finalized payments and their claim. Version
+    /// 0.2.0 doesn't send this.
+    pub still_owed: Option<Wei>,
 }
-codec_of_fields!(Note: trials, entries, executed);
+
+impl Codec for Note {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        self.trials.write(bytes);
+        self.entries.write(bytes);
+        self.executed.write(bytes);
+        if let Some(wei) = self.still_owed {
+            wei.write(bytes);
+        }
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        Some(Self {
+            trials: Codec::read(bytes)?,
+            entries: Codec::read(bytes)?,
+            executed: Codec::read(bytes)?,
+            still_owed: Wei::read(bytes),
+        })
+    }
+}
 
 impl Note {
     pub fn to_bytes(&self) -> Vec<u8> {

@@ -56,6 +56,7 @@
 //! - A payment counts as a member's own money only once it is finalized, and only as long as the
 //!   node knows what every later execution did.
 //! - A payout never takes a member's own money, and a deposit takes only their contribution.
+//! - After uneven transfers, a payout first pays the members who are behind (ADR 62).
 //! - A member's money goes to their confirmed wallet while that is an owner, or to their reserve
 //!   (ADR 57).
 

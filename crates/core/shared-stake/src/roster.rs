@@ -178,6 +178,11 @@ impl Roster {
         Some(amounts)
     }
 
+    /// Whether these transfers pay all members in proportion to their contributions.
+    pub fn is_proportional(&self, transfers: &[Transfer]) -> bool {
+        self.amounts(transfers).is_some_and(|amounts| self.plan.is_payout(&amounts))
+    }
+
     /// Decodes a message that a wallet is to sign, and applies [`Self::check_action`].
     pub fn check_message(&self, transaction: &SafeTransaction) -> Result<Decoded, Refusal> {
         require(transaction.safe == self.safe(), Refusal::PlanMismatch)?;

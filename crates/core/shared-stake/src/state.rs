@@ -8,6 +8,8 @@
 //! - The *ledger* is the Safe's finalized history: payments into it, and the transactions that it
 //!   has run (*executions*).
 
+use std::collections::BTreeMap;
+
 use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
@@ -58,6 +60,9 @@ pub struct SharedStake {
     /// How much of the money from unknown senders this node's member says is theirs.
     #[serde(default)]
     pub(crate) claim: Option<Claim>,
+    /// What each node last said that its member still owes.
+    #[serde(default)]
+    pub(crate) still_owed: BTreeMap<NodeId, Wei>,
     /// The alert about money that is missing from the Safe or can't be traced: the amounts
     /// reported, and those that the member has acknowledged.
     #[serde(default)]
@@ -101,6 +106,7 @@ impl SharedStake {
             head_nonce: 0,
             executed_earlier: Vec::new(),
             claim: None,
+            still_owed: BTreeMap::new(),
             shortfall: ShortfallAlert::default(),
         })
     }
@@ -170,6 +176,12 @@ impl SharedStake {
     /// a finalized block. Fails if the reading is from another chain, or is older than the ledger
     /// or inconsistent with it.
     pub fn observe(&mut self, cluster: &Cluster, reading: &Reading) -> Result<(), Refusal> {
+        self.store_reading(cluster, reading)?;
+        self.update_still_owed(cluster, reading);
+        Ok(())
+    }
+
+    fn store_reading(&mut self, cluster: &Cluster, reading: &Reading) -> Result<(), Refusal> {
         self.check_reading(reading)?;
 
         self.head_nonce = reading.nonce();
@@ -334,6 +346,10 @@ impl SharedStake {
         for entry in &note.entries {
             let _refused = self.add_entry(cluster, entry);
         }
+        if author != cluster.own_node {
+            self.still_owed.remove(&author);
+            self.still_owed.extend(note.still_owed.map(|wei| (author, wei)));
+        }
 
         if self.ledger.has_execution_without_proposal() {
             for proposal in note.executed.iter().take(MAX_EXECUTED_PER_NOTE) {
@@ -443,7 +459,14 @@ impl SharedStake {
                 .take(MAX_EXECUTED_PER_NOTE)
                 .cloned()
                 .collect(),
+            still_owed: None,
         };
+
+        // A restored node gets its trial back from its last note. Until then it must have nothing
+        // to say, or it would replace that note.
+        if !note.trials.is_empty() {
+            note.still_owed = self.still_owed.get(&cluster.own_node).copied();
+        }
 
         while note.to_bytes().len() > MAX_NOTE_BYTES {
             if note.executed.pop().is_none() {

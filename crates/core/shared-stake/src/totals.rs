@@ -12,8 +12,8 @@
 //!   it.
 //!
 //! Unassigned and doubtful money together are *assignable*: a refund can return it to a member if
-//! the signers confirm that it is theirs. Held or common money also becomes doubtful if a loss, an
-//! unknown transaction or uneven payouts make its owner uncertain.
+//! the signers confirm that it is theirs. Held money also becomes doubtful if a loss or an unknown
+//! transaction makes its owner uncertain.
 //!
 //! ```text
 //! assignable = unassigned + doubtful
@@ -53,9 +53,10 @@ pub(crate) struct MemberTotals {
     /// payout. This applies if this node's member didn't sign the transfer, and payouts were
     /// possible at the time.
     possible_payout: Wei,
-    /// The doubtful money that only this member can get, because others have received more than
-    /// their share of payouts.
-    arrears: Wei,
+    /// How much less than their share of the payouts they have received.
+    pub(crate) behind: Wei,
+    /// How much of `behind` the common money covers.
+    pub(crate) arrears: Wei,
     /// The minimum balance that their reserve should have, going by the known transfers.
     pub(crate) in_reserve: Wei,
     /// What their reserve has paid to someone else.

@@ -37,8 +37,8 @@ pub enum Warning {
     OwnWalletReplaced,
     /// Up to this much of the payout may be one member's overpayment.
     MayShareOverpayment { wei: Wei },
-    /// This member has already received this much more than their share.
-    PaidAhead { wallet: ExecutionAddress, wei: Wei },
+    /// The node lacks part of the history, so it can't tell whether earlier payouts were even.
+    ByShares,
     /// This wallet is no longer an owner of the Safe, so its amount goes to the member's reserve.
     Removed { wallet: ExecutionAddress },
     /// The exit would send the stake to a Safe that was changed outside Hearth.
@@ -75,13 +75,7 @@ impl fmt::Display for Warning {
             Self::MayShareOverpayment { wei } => {
                 text!("shared.caution.mayShareOverpayment", amount = wei.format_eth())
             }
-            Self::PaidAhead { wallet, wei } => {
-                text!(
-                    "shared.caution.paidAhead",
-                    wallet = checksum_address(wallet),
-                    amount = wei.format_eth()
-                )
-            }
+            Self::ByShares => text!("shared.caution.byShares"),
             Self::Removed { wallet } => {
                 text!("shared.caution.removed", wallet = checksum_address(wallet))
             }
@@ -116,8 +110,14 @@ pub enum RequiredCheck {
     Stake { wei: Wei },
     /// Neither the Safe's recorded history nor a beacon node shows whether the stake was deposited.
     History,
-    /// A payout includes a large amount that may be one member's.
+    /// A payout includes money that may be one member's.
     Overpayment,
+    /// This member has received this much less than their share, and a payout doesn't make up for it.
+    Behind { wallet: ExecutionAddress, wei: Wei },
+    /// A payout only pays the members who are behind, going by the earlier transfers.
+    CatchUp,
+    /// A refund of everything leaves this much money from unknown senders in the Safe.
+    LeftOut { wei: Wei },
 }
 
 impl fmt::Display for RequiredCheck {
@@ -126,6 +126,15 @@ impl fmt::Display for RequiredCheck {
             Self::OwnPayment => text!("shared.doubt.ownPayment"),
             Self::History => text!("shared.doubt.history"),
             Self::Overpayment => text!("shared.doubt.overpayment"),
+            Self::Behind { wallet, wei } => {
+                text!(
+                    "shared.doubt.behind",
+                    name = checksum_address(wallet),
+                    amount = wei.format_eth()
+                )
+            }
+            Self::CatchUp => text!("shared.doubt.catchUp"),
+            Self::LeftOut { wei } => text!("shared.doubt.leftOut", amount = wei.format_eth()),
             Self::Stake { wei } => text!("shared.doubt.stake", amount = wei.format_eth()),
         })
     }

@@ -173,6 +173,9 @@ impl HashFields for RequiredCheck {
             Self::Stake { wei } => hasher.variant("stake").field(wei),
             Self::History => hasher.variant("history"),
             Self::Overpayment => hasher.variant("overpayment"),
+            Self::Behind { wallet, wei } => hasher.variant("behind").field(wallet).field(wei),
+            Self::CatchUp => hasher.variant("catch-up"),
+            Self::LeftOut { wei } => hasher.variant("left-out").field(wei),
         }
     }
 }

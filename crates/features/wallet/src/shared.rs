@@ -34,7 +34,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::shared_stake::{
     ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange,
-    SharedQuestion, SharedStakeView,
+    SharedIntent, SharedQuestion, SharedStakeView,
 };
 use hearth_api::wallet::{SafeMessage, Transaction};
 use hearth_shared_stake::{Action, FIRST_DEPOSIT, Proposal, Refusal};
@@ -48,7 +48,7 @@ use serde_json::{Value, json};
 use crate::decode::require;
 use crate::error::WalletError;
 use copy::PlanCopy;
-use purpose::Purpose;
+use purpose::{Purpose, is_proportional_payout};
 
 /// How many of the latest confirmation dialogs are remembered.
 const MAX_SHEETS: usize = 50;
@@ -234,9 +234,9 @@ impl SharedReview {
         }
 
         if let (PlanSource::Confirmed(_), Purpose::Sign(proposal)) = (source, &purpose)
-            && matches!(proposal.action, Action::Deposit { amount } if amount > FIRST_DEPOSIT)
+            && let Some(text) = own_question(&copy, &prepare_request.action, &proposal.action)
         {
-            ask_about_first_deposit(&mut reply, &copy, &prepare_request)?;
+            require_answer(&mut reply, text, &prepare_request)?;
         }
 
         if let (PlanSource::Confirmed(file), Some(_)) = (source, prepare_request.seen) {
@@ -277,12 +277,29 @@ impl SharedReview {
     }
 }
 
-/// Makes the member confirm that the first deposit is on the chain before they approve the second,
-/// whatever the node says. The second deposit has no valid signature, so it would be lost without
-/// the first.
-fn ask_about_first_deposit(
+/// What the member must look up before they approve this action, whatever their server says.
+fn own_question(copy: &PlanCopy, requested: &SharedAction, action: &Action) -> Option<String> {
+    match (requested, action) {
+        // The second deposit has no valid signature, so it would be lost without the first.
+        (_, Action::Deposit { amount }) if *amount > FIRST_DEPOSIT => {
+            let safe = checksum_address(&copy.safe());
+            Some(text!("shared.app.firstDeposit", validator = copy.validator, safe))
+        }
+        // Only the Safe's history shows who is behind on payouts.
+        (SharedAction::Propose { proposal: SharedIntent::Payout { .. } }, _)
+            if !is_proportional_payout(copy, action) =>
+        {
+            Some(text!("shared.app.catchUp"))
+        }
+        _ => None,
+    }
+}
+
+/// Replaces the node's question with the app's own, and refuses a second request that doesn't
+/// confirm it.
+fn require_answer(
     reply: &mut PrepareSharedReply,
-    copy: &PlanCopy,
+    text: String,
     prepare_request: &PrepareSharedRequest,
 ) -> Result<(), WalletError> {
     let is_first_request = prepare_request.seen.is_none();
@@ -291,8 +308,6 @@ fn ask_about_first_deposit(
         Refusal::RequiredCheckUnconfirmed.into(),
     )?;
 
-    let safe = checksum_address(&copy.safe());
-    let text = text!("shared.app.firstDeposit", validator = copy.validator, safe);
     let asked_by_node = reply.asks.replace(SharedQuestion::Doubt { text });
     if let Some(SharedQuestion::Doubt { text }) = asked_by_node {
         reply.sheet.warnings.push(text);

@@ -69,8 +69,8 @@ pub struct Account {
     /// The sum of the member's payouts, including those to their reserve. `None` if money may have
     /// left the Safe in a way that this node can't trace.
     pub paid_out: Option<Wei>,
-    /// The member's rewards minus penalties, in wei. `None` if the stake isn't complete, or if
-    /// `in_validator` or `paid_out` is unknown.
+    /// The member's rewards minus penalties, in wei. `None` if the stake isn't complete, if
+    /// `in_validator` or `paid_out` is unknown, or if the next payout may include a member's payment.
     pub earned: Option<i128>,
     pub reserve: ExecutionAddress,
     pub in_reserve: Wei,
@@ -143,12 +143,13 @@ impl Rules<'_> {
             Stake::Complete { balance, .. } => Some(portion(Wei::from_gwei(balance), part)),
         };
         let next_payout_share =
-            if self.seems_complete { portion(self.next_payout_total(), part) } else { Wei::ZERO };
+            if self.seems_complete { *self.payable().get(position.as_usize())? } else { Wei::ZERO };
 
         let knows_payouts = knows_executions || !self.seems_complete;
         let paid_out = if knows_payouts { Some(head.paid_out) } else { None };
+        let knows_income = self.seems_complete && self.head_totals.doubtful < DUST;
         let earned = match (in_validator, paid_out) {
-            (Some(staked), Some(paid_out)) if self.seems_complete => {
+            (Some(staked), Some(paid_out)) if knows_income => {
                 let total: Wei = [staked, next_payout_share, paid_out].iter().sum();
                 total.get().checked_signed_diff(Wei::from_gwei(part).get())
             }

@@ -2,10 +2,11 @@
 //!
 //! The Safe deposits twice: 1 ETH to set the withdrawal address, and then the other 31 ETH. Money
 //! from a sender outside the plan, such as an exchange, is *assignable*: the signers of a deposit
-//! can credit it to a member. Before that, a member can *claim* it, which only lowers what their
-//! own node asks them to pay.
+//! can credit it to a member. Before that, the member *claims* it, which lowers what their node
+//! asks them to pay. Each node tells the others what its member still owes, so that the first
+//! deposit never credits a member with money that they haven't claimed.
 
-use hearth_types::{Gwei, Wei};
+use hearth_types::{Gwei, MemberIndex, Wei};
 
 use super::review::Findings;
 use super::{ProposalKind, Rules, VerifiedSafe, excess_over};
@@ -35,7 +36,19 @@ impl SharedStake {
         let out_of = rules.head_totals.assignable();
         require(own <= out_of, Refusal::AssignmentNeeded { wei: out_of })?;
         self.claim = Some(Claim { own, out_of, nonce: reading.nonce() });
+        self.update_still_owed(cluster, reading);
         Ok(())
+    }
+
+    /// Stores what this node's member still owes, for the node's next note.
+    pub(crate) fn update_still_owed(&mut self, cluster: &Cluster, reading: &Reading) {
+        if self.was_complete {
+            return;
+        }
+
+        let rules = self.rules(cluster, reading);
+        let owed = rules.own_amount_due(&rules.finalized_totals);
+        self.still_owed.insert(cluster.own_node, owed);
     }
 }
 
@@ -57,10 +70,14 @@ impl Rules<'_> {
                 // directly. A beacon node could have made up a direct deposit, and payouts only
                 // stop depending on the beacon nodes once the Safe itself has deposited 32 ETH. The
                 // chain pays any surplus back to the Safe.
-                let is_first = deposited.get() == 0 || self.head_totals.has_not_deposited();
-                Ok(if is_first { FIRST_DEPOSIT } else { SECOND_DEPOSIT })
+                Ok(if self.is_first_deposit_next() { FIRST_DEPOSIT } else { SECOND_DEPOSIT })
             }
         }
+    }
+
+    fn is_first_deposit_next(&self) -> bool {
+        self.head_totals.has_not_deposited()
+            || matches!(self.stake, Stake::Incomplete { deposited, .. } if deposited.get() == 0)
     }
 
     /// What each member must have in the Safe for the remaining deposits.
@@ -141,9 +158,44 @@ impl Rules<'_> {
         lacking.max(lacking_from_others.saturating_add(self.own_amount_due(totals)))
     }
 
+    /// The other members whose own payments don't cover their contribution, and whose own nodes say
+    /// that the assignable money doesn't either. Each comes with the amount that is lacking.
+    ///
+    /// This only applies to the first deposit. After that, a member could use it to strand the 1 ETH.
+    fn still_owing(&self, totals: &Totals) -> Vec<(MemberIndex, Wei)> {
+        if !self.is_first_deposit_next() {
+            return Vec::new();
+        }
+
+        let unpaid = MemberIndex::enumerate(self.unpaid_by_member(totals));
+        let mut owing = Vec::new();
+        for ((position, unpaid), index) in unpaid.zip(self.state.node_index_by_member(self.cluster))
+        {
+            if let Some(node) = index.and_then(|index| self.cluster.nodes.get(index))
+                && *node != self.cluster.own_node
+                && let Some(owed) = self.state.still_owed.get(node)
+                && let Some(wei) = unpaid.min(*owed).nonzero()
+            {
+                owing.push((position, wei));
+            }
+        }
+        owing
+    }
+
+    /// The other members who, by their own account, still have to pay or to claim their payment.
+    pub fn awaited_members(&self) -> Vec<MemberIndex> {
+        self.still_owing(&self.head_totals).into_iter().map(|(position, _)| position).collect()
+    }
+
+    /// How much is lacking for the next deposit.
+    fn deposit_gap(&self, totals: &Totals) -> Wei {
+        let owed: Wei = self.still_owing(totals).into_iter().map(|(_, wei)| wei).sum();
+        self.funding_gap(totals).max(owed)
+    }
+
     /// Whether the Safe has enough to cover every member's contribution, finalized or not.
     pub(super) fn has_all_contributions(&self) -> bool {
-        self.funding_gap(&self.head_totals).is_zero()
+        self.deposit_gap(&self.head_totals).is_zero()
     }
 
     /// The amount of the next deposit, provided that finalized payments cover all contributions.
@@ -151,9 +203,9 @@ impl Rules<'_> {
         let amount = self.next_deposit_amount()?;
         require(
             self.has_all_contributions(),
-            Refusal::NotFunded { wei: self.funding_gap(&self.head_totals) },
+            Refusal::NotFunded { wei: self.deposit_gap(&self.head_totals) },
         )?;
-        require(self.funding_gap(&self.finalized_totals).is_zero(), Refusal::PaymentNotFinal)?;
+        require(self.deposit_gap(&self.finalized_totals).is_zero(), Refusal::PaymentNotFinal)?;
 
         // The deposit must not be larger than the contributions that were collected for it.
         let collected: Wei = self.remaining_contributions(&self.finalized_totals).iter().sum();
@@ -171,7 +223,7 @@ impl Rules<'_> {
         let mut findings = Findings::new(ProposalKind::Deposit);
         // Whatever a member's own payments don't cover must come from the assignable money.
         self.add_assignment(&mut findings, self.unpaid_by_member(&self.finalized_totals));
-        findings.required_check = self.unexplained_stake_check();
+        findings.required_checks.extend(self.unexplained_stake_check());
         Ok(findings)
     }
 

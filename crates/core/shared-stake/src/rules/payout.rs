@@ -13,22 +13,21 @@
 //! balance_minus_held = common + doubtful + unassigned = 2.5  the most that it accepts
 //! ```
 //!
-//! So a payout can exceed the common money, and the signer is then warned that the excess may be
-//! one member's overpayment. Paying out 2.0 here has an excess of 1.2, which is enough that the
-//! signer must also confirm a [`RequiredCheck`].
+//! So a payout can exceed the common money. The signer is then warned that the excess may be one
+//! member's overpayment, and must confirm that it isn't. Paying out 2.0 here has an excess of 1.2.
+//!
+//! If another tool has paid the members unevenly, the next payout is a *catch-up*: it only pays the
+//! members who are behind. The rest is left for an ordinary payout, because version 0.2.0 accepts
+//! each of the two, but not both in one batch.
 
 use hearth_types::Wei;
 
 use super::review::Findings;
-use super::{ProposalKind, Rules, excess_over};
+use super::{ProposalKind, Rules};
 use crate::amount::{DUST, FIRST_DEPOSIT, without_dust};
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
 use crate::warning::{RequiredCheck, Warning};
-
-/// If at least this much of a payout may be a member's overpayment, the signer has to confirm it as
-/// well as seeing a warning. Rewards rarely reach this amount.
-const LARGE_OVERPAYMENT: Wei = Wei::ETH;
 
 impl Rules<'_> {
     /// Checks that the stake is complete, or may be, so that payouts are allowed. Returns anything
@@ -59,9 +58,40 @@ impl Rules<'_> {
             || (self.finalized_totals.has_unknown_outflow && self.reading.nonce() >= 2)
     }
 
-    /// The amount that a new payout divides: the common and doubtful money, plus the unassigned
-    /// money if that is below [`DUST`].
-    pub(super) fn next_payout_total(&self) -> Wei {
+    /// The amounts of a new payout, by member.
+    pub(super) fn next_payout(&self) -> Vec<Wei> {
+        let catch_up = self.catch_up();
+        if catch_up.iter().any(|wei| !wei.is_zero()) {
+            return catch_up;
+        }
+        self.state.plan().divide(self.next_payout_total())
+    }
+
+    /// What each member gets if everything is paid out, including any catch-up.
+    pub(super) fn payable(&self) -> Vec<Wei> {
+        let catch_up = self.catch_up();
+        let rest = self.next_payout_total().saturating_sub(catch_up.iter().sum());
+        let shares = self.state.plan().divide(rest);
+        shares.into_iter().zip(catch_up).map(|(share, wei)| share.saturating_add(wei)).collect()
+    }
+
+    /// The catch-up that this node proposes. It proposes none without the whole history, because a
+    /// transaction that it doesn't know may have evened things out.
+    fn catch_up(&self) -> Vec<Wei> {
+        if self.head_totals.has_unknown_outflow {
+            return vec![Wei::ZERO; self.head_totals.members.len()];
+        }
+        self.arrears()
+    }
+
+    /// The most that a catch-up may pay each member.
+    pub(super) fn arrears(&self) -> Vec<Wei> {
+        self.head_totals.members.iter().map(|member| member.arrears).collect()
+    }
+
+    /// The amount that payouts divide: the common and doubtful money, plus the unassigned money if
+    /// that is below [`DUST`].
+    fn next_payout_total(&self) -> Wei {
         self.head_totals
             .balance_minus_held()
             .saturating_sub(without_dust(self.head_totals.unassigned))
@@ -75,7 +105,7 @@ impl Rules<'_> {
     pub(super) fn review_payout(&self, amounts: &[Wei]) -> Result<Findings, Refusal> {
         let total: Wei = amounts.iter().sum();
         let mut findings = Findings::new(ProposalKind::Payout);
-        findings.required_check = self.check_payouts_open()?;
+        findings.required_checks.extend(self.check_payouts_open()?);
         require(
             self.state.plan().is_payout(amounts) && total <= self.head_totals.balance_minus_held(),
             Refusal::AboveDue,
@@ -85,25 +115,31 @@ impl Rules<'_> {
         let above_common = total.saturating_sub(self.head_totals.common());
         if above_common >= DUST {
             findings.warnings.push(Warning::MayShareOverpayment { wei: above_common });
+            findings.required_checks.push(RequiredCheck::Overpayment);
         }
-        if above_common >= LARGE_OVERPAYMENT {
-            findings.required_check.get_or_insert(RequiredCheck::Overpayment);
+        if self.head_totals.has_unknown_outflow {
+            findings.warnings.push(Warning::ByShares);
         }
 
-        findings.warnings.extend(self.uneven_payout_warnings());
+        // This isn't refused, because version 0.2.0 proposes such payouts, and because nodes with
+        // different histories could otherwise block each other.
+        let members = self.state.roster.wallets().into_iter().zip(&self.head_totals.members);
+        for (wallet, member) in members {
+            if !member.behind.is_zero() {
+                findings.required_checks.push(RequiredCheck::Behind { wallet, wei: member.behind });
+            }
+        }
         Ok(findings)
     }
 
-    /// A warning for each member who has received more than their share, through a transaction made
-    /// with another tool. It's only a warning, because the members may have agreed on that.
-    pub(super) fn uneven_payout_warnings(&self) -> impl Iterator<Item = Warning> {
-        let paid_out =
-            Vec::from_iter(self.head_totals.members.iter().map(|member| member.paid_out));
-        let above_share =
-            excess_over(&paid_out, &self.state.plan().largest_payout_within(&paid_out));
-        let members = self.state.roster.wallets().into_iter().zip(above_share);
-        members
-            .filter(|(_, wei)| *wei >= DUST)
-            .map(|(wallet, wei)| Warning::PaidAhead { wallet, wei })
+    /// Reviews transfers that stay within [`Self::arrears`].
+    ///
+    /// The signer always confirms them. The ledger only infers that the earlier transfers were
+    /// payouts, and if one was really a refund, a catch-up would take it back from that member.
+    pub(super) fn review_catch_up(&self) -> Result<Findings, Refusal> {
+        let mut findings = Findings::new(ProposalKind::Payout);
+        findings.required_checks.extend(self.check_payouts_open()?);
+        findings.required_checks.push(RequiredCheck::CatchUp);
+        Ok(findings)
     }
 }

@@ -19,12 +19,14 @@ pub enum Request {
     Refund {
         scope: RefundScope,
         /// How much of the assignable money each member gets on top of their own payments. The rest
-        /// of that money stays in the Safe.
+        /// of that money stays in the Safe. In a refund of everything, this node's member gets what
+        /// they have claimed, unless they are listed.
         assignment: BTreeMap<MemberIndex, Wei>,
         /// The members whose amounts go to their reserves instead of their wallets.
         reserved: Vec<MemberIndex>,
     },
-    /// Divides all the money that belongs to the members jointly.
+    /// Divides all the money that belongs to the members jointly or, if some have received less than
+    /// their share, pays those members first.
     Payout {
         /// The members whose amounts go to their reserves instead of their wallets.
         reserved: Vec<MemberIndex>,
@@ -65,11 +67,7 @@ impl Rules<'_> {
             }
             Request::Payout { reserved } => {
                 self.check_payouts_open()?;
-                self.build_distribution(
-                    roster.plan().divide(self.next_payout_total()),
-                    reserved,
-                    Refusal::NothingToPayOut,
-                )?
+                self.build_distribution(self.next_payout(), reserved, Refusal::NothingToPayOut)?
             }
             Request::ForceExit { fee_wei } => Action::ForceExit { fee_wei: *fee_wei },
             Request::ReplaceWallet { position, new } => self.replacement(*position, *new)?,
@@ -107,10 +105,20 @@ impl Rules<'_> {
 
         let own_money = amounts.clone();
         let assignable = self.finalized_totals.assignable();
-        require(assignment.values().sum::<Wei>() <= assignable, Refusal::AboveDue)?;
+        let assigned: Wei = assignment.values().sum();
+        let arrears: Wei = self.arrears().iter().sum();
+        require(assigned <= assignable.saturating_add(arrears), Refusal::AboveDue)?;
+
+        let mut assignment = assignment.clone();
+        if scope == RefundScope::All
+            && let Some(own) = self.state.own_position(self.cluster)
+            && let Some(claimed) = self.claimed()
+        {
+            assignment.entry(own).or_insert(claimed.min(assignable.saturating_sub(assigned)));
+        }
         for (position, wei) in assignment {
             let amount = amounts.get_mut(position.as_usize()).ok_or(Refusal::NotMember)?;
-            *amount = amount.saturating_add(*wei);
+            *amount = amount.saturating_add(wei);
         }
 
         // If the amounts happen to have the proportions of a payout, every node would record them

@@ -15,7 +15,7 @@ use super::{ProposalKind, Rules, excess_over};
 use crate::amount::{DUST, FIRST_DEPOSIT};
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
-use crate::warning::Warning;
+use crate::warning::{RequiredCheck, Warning};
 
 /// Which of the members' payments a refund returns.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -49,6 +49,13 @@ impl Rules<'_> {
         }
 
         if scope == RefundScope::All {
+            // Whoever is left out would need approvals from members who already have their money.
+            let assigned = findings.assignment.values().sum();
+            let unassigned = self.finalized_totals.assignable().saturating_sub(assigned);
+            if unassigned >= DUST {
+                findings.required_checks.push(RequiredCheck::LeftOut { wei: unassigned });
+            }
+
             let held = Vec::from_iter(self.head_totals.members.iter().map(|member| member.held));
             let left_in_safe = excess_over(&held, amounts);
             for (wallet, wei) in self.state.roster.wallets().into_iter().zip(left_in_safe) {

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 use hearth_types::{MemberIndex, Root, Wei};
 
-use super::{RefundScope, Rules};
+use super::{RefundScope, Rules, excess_over};
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
 use crate::roster::Recipient;
@@ -51,8 +51,8 @@ pub struct Review {
     /// Money of unknown origin that this refund or deposit counts as each member's. The signer
     /// confirms this separately.
     pub assignment: BTreeMap<MemberIndex, Wei>,
-    /// Something that the node can't prove, so the signer must check and confirm it.
-    pub required_check: Option<RequiredCheck>,
+    /// What the node can't prove, so the signer must check and confirm it.
+    pub required_checks: Vec<RequiredCheck>,
     pub warnings: Vec<Warning>,
 }
 
@@ -60,13 +60,18 @@ pub struct Review {
 pub(super) struct Findings {
     kind: ProposalKind,
     pub(super) assignment: BTreeMap<MemberIndex, Wei>,
-    pub(super) required_check: Option<RequiredCheck>,
+    pub(super) required_checks: Vec<RequiredCheck>,
     pub(super) warnings: Vec<Warning>,
 }
 
 impl Findings {
     pub(super) const fn new(kind: ProposalKind) -> Self {
-        Self { kind, assignment: BTreeMap::new(), required_check: None, warnings: Vec::new() }
+        Self {
+            kind,
+            assignment: BTreeMap::new(),
+            required_checks: Vec::new(),
+            warnings: Vec::new(),
+        }
     }
 }
 
@@ -96,7 +101,7 @@ impl Rules<'_> {
             message_hash: transaction.message_hash(),
             recipients,
             assignment: findings.assignment,
-            required_check: findings.required_check,
+            required_checks: findings.required_checks,
             warnings: findings.warnings,
         })
     }
@@ -180,9 +185,15 @@ impl Rules<'_> {
         let total: Wei = amounts.iter().sum();
         require(total <= self.reading.safe.balance, Refusal::AboveDue)?;
 
-        let returns_only_own_money = self.finalized_totals.above_held(&amounts).is_zero();
-        if returns_only_own_money {
+        let above_own_money = excess_over(&amounts, &self.refundable(RefundScope::All));
+        if above_own_money.iter().all(|wei| wei.is_zero()) {
             return self.review_refund(&amounts);
+        }
+
+        let is_catch_up = !self.looks_like_payout(&amounts)
+            && above_own_money.iter().zip(self.arrears()).all(|(wei, most)| *wei <= most);
+        if is_catch_up {
+            return self.review_catch_up();
         }
 
         match self.review_payout(&amounts) {

@@ -81,8 +81,8 @@ impl SharedStake {
         // New rewards can cover a loss for a while, but it is only made good once the members'
         // payouts are even again. After that, forget an acknowledged loss, so that a new one
         // alerts.
-        let is_made_good =
-            current.missing.is_zero() && rules.uneven_payout_warnings().next().is_none();
+        let is_even = rules.head_totals.members.iter().all(|member| member.behind.is_zero());
+        let is_made_good = current.missing.is_zero() && is_even;
         if is_made_good && !self.shortfall.has_new_loss() {
             self.shortfall.acknowledged.missing = Wei::ZERO;
             self.shortfall.reported.missing = Wei::ZERO;

@@ -26,7 +26,7 @@ pub struct Confirmations {
     pub new_wallet: Option<ExecutionAddress>,
     /// For a wallet replacement, the member who asked for it. The new wallet gets their share.
     pub replaced: Option<MemberIndex>,
-    /// Whether the member has confirmed [`Review::required_check`].
+    /// Whether the member has confirmed [`Review::required_checks`].
     pub has_done_required_check: bool,
 }
 
@@ -161,7 +161,7 @@ impl Rules<'_> {
             .all(|(position, wei)| confirmed.assignment.get(position) >= Some(wei));
         require(is_assignment_confirmed, Refusal::AssignmentUnconfirmed)?;
         require(
-            review.required_check.is_none() || confirmed.has_done_required_check,
+            review.required_checks.is_empty() || confirmed.has_done_required_check,
             Refusal::RequiredCheckUnconfirmed,
         )?;
 

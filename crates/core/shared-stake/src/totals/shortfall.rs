@@ -90,8 +90,8 @@ impl Totals {
         total.saturating_sub(self.held()).saturating_sub(self.unassigned)
     }
 
-    /// Finishes a replay. It saves the figures for [`Coverage`], and then reclassifies money as
-    /// doubtful wherever a loss or uneven payouts make its owner uncertain.
+    /// Finishes a replay. It saves the figures for [`Coverage`], reclassifies money as doubtful
+    /// wherever a loss makes its owner uncertain, and works out who is behind on payouts.
     pub(super) fn finish_replay(&mut self, plan: &Plan) {
         self.coverage = Coverage {
             members: self.members.clone(),
@@ -113,19 +113,18 @@ impl Totals {
         }
         self.limit_assignable_to_balance();
 
-        self.set_aside_arrears(plan);
+        self.record_arrears(plan);
     }
 
-    /// After uneven payouts, sets aside the common money that would even them out. It becomes
-    /// doubtful, and a refund can only pay it to the members who are behind.
-    fn set_aside_arrears(&mut self, plan: &Plan) {
+    /// After uneven payouts, records who is behind, and divides the common money among them.
+    fn record_arrears(&mut self, plan: &Plan) {
         let behind = self.payouts_behind(plan);
         let total_behind: Wei = behind.iter().sum();
         let available = total_behind.min(self.common());
 
         for (member, behind) in self.members.iter_mut().zip(behind) {
+            member.behind = behind;
             member.arrears = pro_rata(available, behind, total_behind);
-            add(&mut self.doubtful, member.arrears);
         }
     }
 
@@ -147,8 +146,8 @@ impl Totals {
     pub(crate) fn can_refund(&self, amounts: &[Wei]) -> bool {
         let mut needed = Wei::ZERO;
         for (member, wei) in self.members.iter().zip(amounts) {
-            // Arrears that this refund leaves in the Safe can't go to anyone else.
-            add(&mut needed, wei.saturating_sub(member.held).max(member.arrears));
+            // Version 0.2.0 pays arrears as part of a refund.
+            add(&mut needed, wei.saturating_sub(member.held).saturating_sub(member.arrears));
         }
         needed <= self.assignable()
     }

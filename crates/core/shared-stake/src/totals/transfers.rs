@@ -12,7 +12,7 @@ use crate::stake::Phase;
 
 impl Totals {
     /// How much of these amounts isn't covered by each member's own money.
-    pub(crate) fn above_held(&self, amounts: &[Wei]) -> Wei {
+    fn above_held(&self, amounts: &[Wei]) -> Wei {
         self.members.iter().zip(amounts).map(|(member, wei)| wei.saturating_sub(member.held)).sum()
     }
 }

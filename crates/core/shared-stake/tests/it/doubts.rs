@@ -53,12 +53,12 @@ fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
             .paid_by(4)
             .propose(&Request::Deposit)
             .unwrap()
-            .required_check,
-        None
+            .required_checks,
+        []
     );
     let mut world = World::with_four_members().staking();
     world.chain.reward(ETH);
-    assert_eq!(world.propose(&PAYOUT).unwrap().required_check, None);
+    assert_eq!(world.propose(&PAYOUT).unwrap().required_checks, []);
 
     let mut world = World::with_four_members().opened().paid_by(3);
     let eth = |eth: u64| Gwei::new(eth * 1_000_000_000);
@@ -68,7 +68,7 @@ fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
     assert_eq!(world.review(&[6 * ETH; 4]), Err(Refusal::AboveDue));
     world.chain.reward(4);
     let review = world.propose(&PAYOUT).unwrap();
-    assert_eq!(review.required_check, Some(RequiredCheck::Stake { wei: Wei::from_eth(32) }));
+    assert_eq!(review.required_checks, [RequiredCheck::Stake { wei: Wei::from_eth(32) }]);
     assert_eq!(
         world.node(0).rules().sign(&review.proposal, &Confirmations::default()),
         Err(Refusal::RequiredCheckUnconfirmed)
@@ -81,7 +81,7 @@ fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
     world.pay(3).unwrap();
     world.chain.finalize();
     let review = world.propose(&Request::Deposit).unwrap();
-    assert_eq!(review.required_check, Some(RequiredCheck::Stake { wei: Wei::from_eth(8) }));
+    assert_eq!(review.required_checks, [RequiredCheck::Stake { wei: Wei::from_eth(8) }]);
     assert_eq!(review.proposal.action, Action::Deposit { amount: FIRST_DEPOSIT });
 }
 

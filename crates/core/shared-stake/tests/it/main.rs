@@ -10,4 +10,5 @@ mod overpayments;
 mod search;
 mod shortfall;
 mod staking;
+mod uneven_payouts;
 mod world;

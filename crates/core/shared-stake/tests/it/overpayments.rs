@@ -74,6 +74,7 @@ fn short_payment_from_an_exchange_counts_once_the_signers_confirm_it() {
         world.pay(member).unwrap();
     }
     world.chain.finalize();
+    world.gossip();
 
     let review = world.propose(&Request::Deposit).unwrap();
     assert_eq!(review.assignment, [(index(3), Wei::new(FROM_EXCHANGE))].into());
@@ -83,6 +84,66 @@ fn short_payment_from_an_exchange_counts_once_the_signers_confirm_it() {
     world.run(&Request::Deposit);
     assert_eq!(world.paid(0), [Some(8 * ETH); 4]);
     assert!(world.propose(&Request::Deposit).unwrap().assignment.is_empty());
+}
+
+#[test]
+fn first_deposit_waits_until_a_member_has_claimed_or_paid_their_contribution() {
+    let mut world = paid_by(3);
+    send(&mut world, 0, 200, 8 * ETH);
+    let unfunded = Err(Refusal::NotFunded { wei: Wei::from_eth(8) });
+    for claim in [None, Some(0)] {
+        if let Some(wei) = claim {
+            world.node(3).claim(wei).unwrap();
+        }
+        world.gossip();
+        world.nodes[0].restart();
+        assert_eq!(world.propose(&Request::Deposit), unfunded);
+        assert_eq!(world.node(0).rules().awaited_members(), [index(3)]);
+    }
+
+    // Only the member's own node can speak for them.
+    let forged = Note { still_owed: Some(Wei::ZERO), ..world.note(3) };
+    world.node(0).receive(2, &forged);
+    assert_eq!(world.propose(&Request::Deposit), unfunded);
+
+    world.pay(3).unwrap();
+    world.gossip();
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::PaymentNotFinal));
+    world.chain.finalize();
+    assert!(world.propose(&Request::Deposit).unwrap().assignment.is_empty());
+}
+
+#[test]
+fn member_on_an_older_version_is_credited_once_the_signers_confirm_it() {
+    let mut world = paid_by(3);
+    send(&mut world, 3, 200, 8 * ETH);
+    let new = world.note(3);
+    let old = Note { still_owed: None, ..new.clone() };
+    assert_eq!(new.to_bytes(), [old.to_bytes(), (8 * ETH).to_be_bytes().to_vec()].concat());
+
+    world.node(0).receive(3, &Note::from_bytes(&old.to_bytes()).unwrap());
+    let assignment = world.propose(&Request::Deposit).unwrap().assignment;
+    assert_eq!(assignment, [(index(3), Wei::from_eth(8))].into());
+}
+
+#[test]
+fn member_cannot_hold_up_the_second_deposit_by_saying_that_they_still_owe() {
+    let mut world = paid_by(4);
+    world.run(&Request::Deposit);
+    world.nodes[0].restore();
+    world.nodes[0].pruned = world.chain.blocks.len();
+
+    let lie = Note { still_owed: Some(Wei::from_eth(8)), ..world.note(3) };
+    world.node(0).receive(3, &lie);
+    assert!(world.propose(&Request::Deposit).is_ok());
+}
+
+#[test]
+fn restored_node_has_nothing_to_say_until_it_has_its_trial_back() {
+    let mut world = paid_by(0);
+    world.nodes[0].restore();
+    world.node(0);
+    assert_eq!(world.note(0), Note::default());
 }
 
 #[test]
@@ -229,12 +290,12 @@ fn node_that_cannot_rule_out_an_overpayment_says_so() {
         world.chain.reward(ETH);
         world.chain.finalize();
         world.gossip();
-        send(&mut world, 1, account_number, 8 * ETH);
+        send(&mut world, 1, account_number, DUST.get());
         world.nodes[0].pruned = if is_pruned { world.chain.blocks.len() } else { 0 };
 
         let review = world.propose(&PAYOUT).unwrap();
-        assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }]);
-        assert_eq!(review.required_check, Some(RequiredCheck::Overpayment));
+        assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: DUST }]);
+        assert_eq!(review.required_checks, [RequiredCheck::Overpayment]);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Seeded lives of a shared stake with one dishonest member.
 //!
 //! ```text
-//! honest   members who sign all that their nodes allow, and think only where a node asks them to
+//! honest   members who make mistakes, ignore warnings, and answer questions truthfully
 //! liar     the dishonest member
 //! oracle   judges each honest signature and the end, by the true amounts on the chain
 //! ending   the honest members deposit and get their money without the liar
@@ -140,5 +140,5 @@ fn search_seeds(seeds: std::ops::Range<u64>) {
         });
         kinds.extend(result.unwrap_or_else(|_| panic!("HEARTH_SEEDS={seed}..{}", seed + 1)));
     }
-    assert!(seeds.count() < 100 || kinds.len() == 8, "the search has reached only {kinds:?}");
+    assert!(seeds.count() < 100 || kinds.len() == 9, "the search has reached only {kinds:?}");
 }

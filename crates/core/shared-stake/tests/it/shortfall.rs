@@ -99,29 +99,15 @@ fn fair_payout_in_single_transfers_is_no_theft() {
 }
 
 #[test]
-fn payout_warns_of_a_member_who_has_already_had_their_share() {
-    let mut world = exited();
-    world.nodes[0].has_blocks = true;
-    call(&mut world, account(1, 0), 8, &[]);
-    let ahead = Warning::PaidAhead { wallet: account(1, 0), wei: Wei::from_eth(8) };
-    let review = world.propose(&PAYOUT).unwrap();
-    assert_eq!(
-        (review.warnings.last(), review.required_check),
-        (Some(&ahead), Some(RequiredCheck::Overpayment))
-    );
-}
-
-#[test]
 fn overpayment_and_a_gift_survive_a_payout_in_single_transfers() {
     let mut world = exited();
     world.chain.pay(account(3, 0), 8 * ETH);
     (0..4).for_each(|member| call(&mut world, account(member, 0), 8, &[]));
     assert_eq!(report(&mut world), [0, 0]);
-    let rest = world.distribution(&[0, 0, 0, 8 * ETH]);
-    assert_eq!(
-        world.node(3).rules().review(&rest).unwrap().assignment,
-        [(index(3), Wei::from_eth(8))].into()
-    );
+    world.nodes.iter_mut().for_each(|node| node.has_blocks = true);
+    world.run(&PAYOUT);
+    assert_eq!(world.chain.head().safe.balance, Wei::ZERO);
+    assert_eq!(world.received()[3], 8 * ETH);
 
     let mut world = exited();
     world.chain.pay(account(0, 200), 4 * ETH);
@@ -187,10 +173,7 @@ fn after_uneven_transfers_each_member_can_get_only_their_own_share_of_the_withdr
 
     assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
     assert_eq!(world.review(&[8 * ETH + 1]), Err(Refusal::AboveDue));
-    assert_eq!(
-        world.review(&[8 * ETH, 0, 8 * ETH, 8 * ETH]),
-        Ok(ProposalKind::Refund(RefundScope::Excess))
-    );
+    assert_eq!(world.review(&[8 * ETH, 0, 8 * ETH, 8 * ETH]), Ok(ProposalKind::Payout));
 
     // Evening them out leaves a payment from an exchange for its sender.
     world.chain.pay(account(3, 200), 8 * ETH);
@@ -204,7 +187,7 @@ fn after_uneven_transfers_each_member_can_get_only_their_own_share_of_the_withdr
     world.chain.pay(account(1, 200), 4 * ETH);
     distribute(&mut world, &[0, 4 * ETH]);
     assert_eq!(world.review(&[0, 4 * ETH]), Err(Refusal::AboveDue));
-    assert_eq!(world.review(&[0, 0, 0, 4 * ETH]), Ok(ProposalKind::Refund(RefundScope::Excess)));
+    assert_eq!(world.review(&[0, 0, 0, 4 * ETH]), Ok(ProposalKind::Payout));
 }
 
 #[test]

@@ -153,7 +153,7 @@ fn own_deposits_open_payouts_whatever_the_beacon_nodes_say() {
     for stake in [Stake::Unknown, vanished, Stake::Elsewhere] {
         let mut world = rewarded();
         world.nodes.iter_mut().for_each(|node| node.false_stake = Some(stake));
-        assert_eq!(world.propose(&PAYOUT).unwrap().required_check, None);
+        assert_eq!(world.propose(&PAYOUT).unwrap().required_checks, []);
         assert_eq!(world.pay(0), Err(Refusal::StakeComplete));
         assert_eq!(world.review(&[0, 1_600]), Err(Refusal::AboveDue));
         world.run(&PAYOUT);
@@ -169,7 +169,7 @@ fn node_without_history_and_validator_pays_out_once_its_member_has_checked() {
         world.nodes[0].restore();
         world.nodes[0].pruned = world.chain.finalized + 1;
         world.nodes[0].false_stake = Some(stake);
-        assert_eq!(world.propose(&PAYOUT).unwrap().required_check, Some(RequiredCheck::History));
+        assert_eq!(world.propose(&PAYOUT).unwrap().required_checks, [RequiredCheck::History]);
         assert!(world.propose(&EXIT).is_ok());
         world.run(&PAYOUT);
         assert_eq!(world.received(), [800, 400, 300, 100]);

@@ -260,8 +260,12 @@ impl World {
 
     /// The first three wallets execute a transaction with another tool.
     pub(crate) fn run_outside(&mut self, transaction: &SafeTransaction) {
-        let signatures =
-            [0, 1, 2].map(|member| *sign(account(member, 0), transaction.hash()).as_bytes());
+        self.run_outside_by(&[0, 1, 2], transaction);
+    }
+
+    pub(crate) fn run_outside_by(&mut self, signers: &[usize], transaction: &SafeTransaction) {
+        let sign_as = |member: &usize| *sign(account(*member, 0), transaction.hash()).as_bytes();
+        let signatures = Vec::from_iter(signers.iter().map(sign_as));
         let data = transaction.execution_data(signatures.as_flattened());
         assert!(self.chain.send(&ContractCall {
             from: None,

@@ -80,9 +80,10 @@ fn reply(sheet: TransactionSheet, hash: Root) -> PrepareSharedReply {
     }
 }
 
-/// Asks the member to check something that the node can't prove.
-fn required_check_question(check: RequiredCheck) -> SharedQuestion {
-    SharedQuestion::Doubt { text: check.to_string() }
+/// Whether the signer's one question is about the assignment in a refund. Otherwise it's a general
+/// check. Either way, it covers everything that they have to confirm.
+pub(crate) fn asks_for_assignment(review: &Review) -> bool {
+    matches!(review.kind, ProposalKind::Refund(_)) && !review.assignment.is_empty()
 }
 
 /// Builds the confirmation for each action of a member.
@@ -170,7 +171,9 @@ impl ConfirmationBuilder<'_> {
             .finish();
         PrepareSharedReply {
             transfers,
-            asks: payment.required_check().map(required_check_question),
+            asks: payment
+                .required_check()
+                .map(|check| SharedQuestion::Doubt { text: check.to_string() }),
             ..reply(sheet, hash)
         }
     }
@@ -190,31 +193,66 @@ impl ConfirmationBuilder<'_> {
         reply.domain_hash = Some(review.domain_hash);
         reply.message_hash = Some(review.message_hash);
 
-        // A confirmation asks at most one question. `assignment` is money of unknown origin that
-        // the proposal counts as a member's, which the signer must agree with.
-        reply.asks = review.required_check.map(required_check_question);
+        reply.asks = self.question(review);
         if let Action::ReplaceWallet { old, .. } = &review.proposal.action {
             reply
                 .sheet
                 .warnings
                 .push(text!("shared.caution.oldWallet", old = checksum_address(old)));
             reply.asks = Some(SharedQuestion::Wallet { text: text!("shared.question.wallet") });
-        } else if review.kind == ProposalKind::Deposit && !review.assignment.is_empty() {
-            let mut checks = vec![text!("shared.doubt.contributions")];
-            checks.extend(review.required_check.map(|check| check.to_string()));
-            reply.asks = Some(SharedQuestion::Doubt { text: checks.join(" ") });
-        } else if !review.assignment.is_empty() {
-            reply.asks =
-                Some(SharedQuestion::Assignment { text: text!("shared.question.assignment") });
         }
         reply
+    }
+
+    /// Everything that the signer has to check personally, as one question.
+    fn question(&self, review: &Review) -> Option<SharedQuestion> {
+        let mut sentences = Vec::new();
+        for (position, wei) in &review.assignment {
+            let name = self.name_and_wallet(*position);
+            sentences.push(text!("shared.question.credited", name, amount = wei.format_eth()));
+        }
+        if asks_for_assignment(review) {
+            sentences.push(text!("shared.question.assignment"));
+        } else if !review.assignment.is_empty() {
+            sentences.push(text!("shared.doubt.contributions"));
+        }
+        sentences.extend(review.required_checks.iter().map(|check| self.describe_check(*check)));
+
+        let text = sentences.join(" ");
+        if text.is_empty() {
+            None
+        } else if asks_for_assignment(review) {
+            Some(SharedQuestion::Assignment { text })
+        } else {
+            Some(SharedQuestion::Doubt { text })
+        }
+    }
+
+    fn describe_check(&self, check: RequiredCheck) -> String {
+        if let RequiredCheck::Behind { wallet, wei } = check
+            && let Some(position) = self.session.state().roster().position(wallet)
+        {
+            let name = self.name_and_wallet(position);
+            return text!("shared.doubt.behind", name, amount = wei.format_eth());
+        }
+        check.to_string()
+    }
+
+    /// Members choose their own names, so a question about their money shows their wallet too.
+    fn name_and_wallet(&self, position: MemberIndex) -> String {
+        match self.members.get(position.as_usize()) {
+            Some(SharedMember { name: Some(name), wallet, .. }) => format!("{name} ({wallet})"),
+            Some(member) => member.wallet.clone(),
+            None => String::new(),
+        }
     }
 
     /// The confirmation for sending a fully signed proposal to the chain.
     pub(crate) fn execution(&self, review: &Review) -> PrepareSharedReply {
         let mut reply = self.describe_proposal(review, review.kind.sending_title());
         reply.sheet.background.push(text!("shared.background.anyAccount"));
-        reply.sheet.warnings.extend(review.required_check.map(|check| check.to_string()));
+        let checks = review.required_checks.iter().map(|check| self.describe_check(*check));
+        reply.sheet.warnings.extend(checks);
         if review.kind == ProposalKind::ForceExit {
             reply.sheet.duration = text!("sheet.unknownQueue");
         }
@@ -297,6 +335,7 @@ impl ConfirmationBuilder<'_> {
     }
 
     fn effect(&self, review: &Review) -> String {
+        let roster = self.session.state().roster();
         match (&review.proposal.action, review.kind) {
             (Action::Deposit { amount }, _) if *amount == FIRST_DEPOSIT => {
                 text!("shared.effect.first")
@@ -308,7 +347,10 @@ impl ConfirmationBuilder<'_> {
             (Action::Distribute { .. }, ProposalKind::Refund(RefundScope::Excess)) => {
                 text!("shared.effect.excess")
             }
-            (Action::Distribute { .. }, _) => text!("shared.effect.payout"),
+            (Action::Distribute { transfers }, _) if roster.is_proportional(transfers) => {
+                text!("shared.effect.payout")
+            }
+            (Action::Distribute { .. }, _) => text!("shared.effect.catchUp"),
             (Action::ForceExit { fee_wei }, _) => {
                 text!("shared.effect.exit", fee = fee_wei.format_eth())
             }

@@ -12,7 +12,7 @@ use hearth_api::shared_stake::{
 };
 use hearth_shared_stake::{DUST, MAX_MEMBERS, Stake, ValidatorLifecycle};
 use hearth_text::{listed, text};
-use hearth_types::Wei;
+use hearth_types::{MemberIndex, Wei};
 
 use super::view::display_name;
 
@@ -43,7 +43,13 @@ impl Summary {
 }
 
 /// `stake` is `None` until the chain has been read. `due` is what this member can pay now.
-pub(super) fn summarize(view: &SharedStakeView, stake: Option<Stake>, due: Option<Wei>) -> Summary {
+/// `awaited` are the other members whose own nodes say that they still have to pay.
+pub(super) fn summarize(
+    view: &SharedStakeView,
+    stake: Option<Stake>,
+    due: Option<Wei>,
+    awaited: &[MemberIndex],
+) -> Summary {
     if view.shortfall.as_ref().is_some_and(|shortfall| shortfall.alert == Some(Severity::Critical))
     {
         return Summary::headline(text!("shared.summary.missing"));
@@ -91,7 +97,9 @@ pub(super) fn summarize(view: &SharedStakeView, stake: Option<Stake>, due: Optio
             ),
             text!("shared.detail.claim"),
         ),
-        None => summarize_overpayment(view).unwrap_or_else(|| summarize_step(view, stake, due)),
+        None => {
+            summarize_overpayment(view).unwrap_or_else(|| summarize_step(view, stake, due, awaited))
+        }
     }
 }
 
@@ -135,7 +143,12 @@ pub(super) fn describe_obstacle(kind: SharedObstacleKind) -> Summary {
     }
 }
 
-fn summarize_step(view: &SharedStakeView, stake: Stake, due: Option<Wei>) -> Summary {
+fn summarize_step(
+    view: &SharedStakeView,
+    stake: Stake,
+    due: Option<Wei>,
+    awaited: &[MemberIndex],
+) -> Summary {
     let refusal = |kind| {
         view.offers.iter().find(|offer| offer.kind == kind).and_then(|offer| offer.refusal.clone())
     };
@@ -170,6 +183,11 @@ fn summarize_step(view: &SharedStakeView, stake: Stake, due: Option<Wei>) -> Sum
         SharedStep::Pay if view.claimed_wei.is_some() && due.is_some() => {
             let amount = due.unwrap_or_default().format_eth();
             Summary::new(text!("shared.summary.payRest", amount), text!("shared.detail.pay"))
+        }
+        // The accounts don't show who owes, because the Safe has money of unknown origin.
+        SharedStep::Pay if !view.members.iter().any(owes) && !awaited.is_empty() => {
+            let names = names(view, |member| awaited.contains(&member.position));
+            Summary::new(text!("shared.summary.payments", names), text!("shared.detail.unclaimed"))
         }
         // Money is lacking, but the node can't tell whose.
         SharedStep::Pay if !view.members.iter().any(owes) => {

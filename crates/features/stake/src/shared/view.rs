@@ -114,7 +114,9 @@ impl Session {
             ..SharedStakeView::default()
         };
 
+        let mut awaited = Vec::new();
         if let Some(rules) = self.last_rules() {
+            awaited = rules.awaited_members();
             self.add_money(&mut view, &rules);
             self.add_history(&mut view, &rules);
 
@@ -132,7 +134,7 @@ impl Session {
         }
 
         let stake = self.reading.as_ref().map(|reading| reading.stake);
-        summarize(&view, stake, self.due_payment().ok()).add_to(view)
+        summarize(&view, stake, self.due_payment().ok(), &awaited).add_to(view)
     }
 
     /// The amount that this member can pay into the Safe now.

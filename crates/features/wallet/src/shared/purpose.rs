@@ -123,8 +123,10 @@ fn is_intended(
         (SharedIntent::Deposit, Action::Deposit { .. })
         | (SharedIntent::ForceExit, Action::ForceExit { .. })
         | (SharedIntent::Cancel, Action::Cancel) => true,
-        (SharedIntent::Payout { reserved }, _) => {
-            go_to_reserves(reserved) && is_proportional_payout(copy, action)
+        // A payout that isn't proportional is a catch-up, which leaves out whoever is furthest ahead.
+        (SharedIntent::Payout { reserved }, Action::Distribute { .. }) => {
+            let leaves_someone_out = recipients.len() < copy.roster.plan().members().len();
+            go_to_reserves(reserved) && (is_proportional_payout(copy, action) || leaves_someone_out)
         }
         // Each member must get at least the money that the request assigns to them. The rest of
         // their amount is their own payments, which the app can't check without the chain.
@@ -150,8 +152,8 @@ fn is_intended(
     }
 }
 
-/// Whether an action pays the members in proportion to their contributions, as a payout does.
+/// Whether an action pays the members in proportion to their contributions, as an ordinary payout
+/// does.
 pub(super) fn is_proportional_payout(copy: &PlanCopy, action: &Action) -> bool {
-    let Action::Distribute { transfers } = action else { return false };
-    copy.roster.amounts(transfers).is_some_and(|amounts| copy.roster.plan().is_payout(&amounts))
+    matches!(action, Action::Distribute { transfers } if copy.roster.is_proportional(transfers))
 }

@@ -210,23 +210,23 @@ fn distribution_sheet(
     let own = rounded_transfer(own_transfer.map_or(Wei::ZERO, |recipient| recipient.wei));
     let is_proportional = is_proportional_payout(copy, action);
 
-    // A refund can have the same proportions as a payout, and only the chain tells them apart. So
-    // proportional amounts get a neutral title, unless this member is the one proposing them.
+    // Only the chain tells a refund from a payout, so the title is neutral unless this member is
+    // the one proposing it.
+    let by_parts = text!("shared.app.effect.byParts", own);
+    let refund = text!("shared.app.effect.refund", own);
     let (title, effect) = match requested {
         SharedAction::Propose { proposal: SharedIntent::Payout { .. } } => (
             proposal_title(requested, ProposalKind::Payout, &amount),
-            text!("shared.app.effect.byParts", own),
+            if is_proportional { by_parts } else { text!("shared.app.effect.catchUp", own) },
         ),
-        SharedAction::Sign { .. } if is_proportional => {
-            (text!("shared.app.title.approve", amount), text!("shared.app.effect.byParts", own))
-        }
-        SharedAction::Execute { .. } if is_proportional => {
-            (text!("shared.app.title.send"), text!("shared.app.effect.byParts", own))
-        }
-        _ => (
-            proposal_title(requested, ProposalKind::Refund(RefundScope::All), &amount),
-            text!("shared.app.effect.refund", own),
+        SharedAction::Sign { .. } => (
+            text!("shared.app.title.approve", amount),
+            if is_proportional { by_parts } else { refund },
         ),
+        SharedAction::Execute { .. } => {
+            (text!("shared.app.title.send"), if is_proportional { by_parts } else { refund })
+        }
+        _ => (proposal_title(requested, ProposalKind::Refund(RefundScope::All), &amount), refund),
     };
 
     let members = SheetParty { name: text!("shared.party.members"), address: None };

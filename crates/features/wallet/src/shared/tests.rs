@@ -302,7 +302,11 @@ async fn each_request_gets_only_its_own_answer_in_the_words_of_the_app() {
             proposing(&next(Action::Cancel)),
             "Approve canceling all proposals",
         ),
-        (SharedAction::Sign { hash: refund.hash }, refund, "Approve a refund of 24 ETH"),
+        (
+            SharedAction::Sign { hash: refund.hash },
+            refund,
+            "Approve a transfer of 24 ETH to the members",
+        ),
         (
             SharedAction::Execute { hash: proposing(&payout).hash },
             executing(&payout, 27, 0),
@@ -563,6 +567,20 @@ async fn refund_above_a_part_has_a_warning_and_a_payout_has_none() {
         assert_eq!(sheet.warnings.len(), expected, "{ether:?}");
         assert!(sheet.warnings.iter().all(|it| it.starts_with("0x7E5F…5Bdf gets 29 ETH")));
     }
+}
+
+#[tokio::test]
+async fn uneven_payout_from_a_server_needs_the_members_own_check() {
+    let transfers = vec![Transfer { to: address(WALLETS[3]), wei: Wei::from_eth(8) }];
+    let catch_up = proposing(&next(Action::Distribute { transfers }));
+    let mut app = App::confirmed().await;
+    let got = app.prepare(&PAYOUT, &catch_up).await.unwrap();
+    assert_eq!(got.sheet.effect, text!("shared.app.effect.catchUp", own = "0 ETH"));
+    assert_eq!(got.asks, Some(SharedQuestion::Doubt { text: text!("shared.app.catchUp") }));
+
+    app.answers.doubt = false;
+    assert!(app.prepare(&PAYOUT, &catch_up).await.is_err());
+    assert!(app.prepare(&PAYOUT, &proposing(&distribution(WALLETS, [1; 4]))).await.is_ok());
 }
 
 #[tokio::test]

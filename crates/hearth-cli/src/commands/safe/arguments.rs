@@ -165,7 +165,8 @@ pub(super) enum WalletCommand {
     /// Overpayments stay in the Safe.
     ///
     /// This pays out rewards, and also the stake after an exit. It's available once the full
-    /// deposit is finalized.
+    /// deposit is finalized. If some members have received less than their share, it only pays them,
+    /// and the rest needs another payout.
     Payout {
         #[command(flatten)]
         checked: Checked,
@@ -177,6 +178,7 @@ pub(super) enum WalletCommand {
     /// Propose refunding overpayments, or all payments if the stake is still incomplete.
     ///
     /// After the first deposit, that 1 ETH is deducted proportionally from everyone who has paid.
+    /// A refund of all payments includes the funds that you've claimed.
     Refund {
         /// Return only what members have paid above their contributions. This works at any time.
         #[arg(long)]
@@ -188,6 +190,8 @@ pub(super) enum WalletCommand {
         /// Confirm the assignment without being asked.
         #[arg(long)]
         confirm_assignment: bool,
+        #[command(flatten)]
+        checked: Checked,
         #[command(flatten)]
         reserved: Reserved,
         #[command(flatten)]
@@ -256,7 +260,7 @@ pub(super) enum NodeCommand {
     },
     /// Claim the funds of unknown origin that you sent, for example from an exchange.
     ///
-    /// Your node then only asks you for the remainder. The funds count as yours once the members
+    /// Your node then only asks you for the remainder, and the first deposit can go ahead. The funds count as yours once the members
     /// who sign the deposit confirm your claim.
     Claim {
         /// The amount that arrived in the Safe, in ETH. Enter 0 if none of it is yours.

@@ -80,9 +80,11 @@ fn from_options(
         | WalletCommand::Payout { checked, .. } => {
             SharedConfirmations { doubt: checked.confirm_checked, ..none }
         }
-        WalletCommand::Refund { confirm_assignment, .. } => {
-            SharedConfirmations { assignment: *confirm_assignment, ..none }
-        }
+        WalletCommand::Refund { confirm_assignment, checked, .. } => SharedConfirmations {
+            assignment: *confirm_assignment,
+            doubt: checked.confirm_checked,
+            ..none
+        },
         WalletCommand::ReplaceWallet { member, new_wallet, checked, .. } => SharedConfirmations {
             doubt: checked.confirm_checked,
             wallet: Some(new_wallet.clone()),

@@ -114,6 +114,7 @@ fn yes_gives_no_separate_confirmation() {
         ("pay --yes", &doubt, "", json!(null)),
         ("sign ab --yes --confirm-assignment", &doubt, "yes", json!(null)),
         ("payout", &doubt, "checked", json!({"doubt": true})),
+        ("refund --confirm-checked", &doubt, "", json!({"doubt": true})),
         ("pay --confirm-checked", &doubt, "", json!({"doubt": true})),
         ("sign ab --yes --new-wallet 0xB", &wallet, "", json!(null)),
         ("sign ab --yes --asked-by Maya", &wallet, "", json!(null)),

@@ -35,7 +35,7 @@ impl Search {
             self.judge_reports();
         }
 
-        for dust in [1_000, 0] {
+        for dust in [1_000, 0, 0] {
             self.refund(dust);
             self.pay_out(dust);
         }
@@ -64,6 +64,8 @@ impl Search {
             }
             self.world.chain.pay(self.wallet(self.liar), self.owed(self.liar) + 1);
             self.world.chain.finalize();
+            self.claim(self.liar);
+            self.world.gossip();
             self.enforce(&Request::Deposit, 1);
             self.world.chain.process_deposits();
         }

@@ -1,20 +1,20 @@
-//! Members who sign all that their nodes allow. They use the truth only where a node asks or warns.
+//! Members who sign all that their nodes allow. They make mistakes and ignore all warnings, but
+//! answer their node's questions truthfully.
 
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
-use hearth_types::MemberIndex;
 use rand::RngExt as _;
 
 use super::Search;
 use super::oracle::ROUNDING;
 use crate::chain::{ETH, account, index, sign};
-use crate::world::{PAYOUT, refund};
+use crate::world::{PAYOUT, VALIDATOR, refund};
 
 impl Search {
     pub(super) fn honest_step(&mut self) {
         let member = self.any_honest();
-        match self.rng.random_range(0..12) {
+        match self.rng.random_range(0..13) {
             0..3 => self.honest.clone().into_iter().for_each(|member| {
                 if self.rng.random_bool(0.8) {
                     self.pay(member);
@@ -36,6 +36,7 @@ impl Search {
                 let request = self.pick(&[all, Request::Payout { reserved }]);
                 self.propose(member, &[request]);
             }
+            6 => self.take_share_with_another_tool(member),
             _ => self.propose(member, &[Request::Deposit, refund(RefundScope::Excess), PAYOUT]),
         }
     }
@@ -43,21 +44,45 @@ impl Search {
     /// The member says truthfully what they have sent, and pays what the node then asks for.
     pub(super) fn pay(&mut self, member: usize) {
         let owed = self.owed(member);
-        let own = self.world.chain.head().money[member].claim;
+        self.claim(member);
+
         let node = self.world.node(member);
         // This chain has no pool of transactions, so a payment that it lacks was not sent.
         node.state.abandon_payment();
-
-        let accounts = node.rules().accounts();
-        let unseen = own.saturating_sub(accounts.members[member].in_safe.get());
-        let _complete = node.claim(unseen.min(accounts.unknown_origin.get()));
-
         let Ok(payment) = node.payment() else { return };
         assert!(
             payment.wei().get() <= owed + ROUNDING,
             "a node asks for more than the member owes"
         );
         self.world.pay(member).unwrap();
+    }
+
+    pub(super) fn claim(&mut self, member: usize) {
+        let own = self.world.chain.head().money[member].claim;
+        let node = self.world.node(member);
+        let accounts = node.rules().accounts();
+        let unseen = own.saturating_sub(accounts.members[member].in_safe.get());
+        let _complete = node.claim(unseen.min(accounts.unknown_origin.get()));
+    }
+
+    /// The honest members pay one of themselves exactly what that member is due.
+    ///
+    /// The manual lists it as a limit to do this when a node lacks the history, or while the Safe
+    /// holds money of unknown origin.
+    fn take_share_with_another_tool(&mut self, member: usize) {
+        if !self.has_history || self.world.chain.settled().deposited_by_safe < 32 * ETH {
+            return;
+        }
+        self.world.chain.finalize();
+        if !self.world.node(member).rules().accounts().unknown_origin.is_zero() {
+            return;
+        }
+
+        let chain = &self.world.chain;
+        let mut amounts = vec![0; self.world.nodes.len()];
+        amounts[member] = self.still_due(member).min(chain.head().safe.balance.get());
+        let transaction = self.world.distribution(&amounts).transaction(chain.id(), &VALIDATOR);
+        self.world.run_outside_by(&self.honest, &transaction);
     }
 
     /// By mistake, at any time: once more, or from an exchange that keeps a fee.
@@ -95,19 +120,9 @@ impl Search {
     /// Returns whether the member has signed.
     pub(super) fn consider(&mut self, member: usize, proposal: &Proposal) -> Result<bool, Refusal> {
         let review = self.world.node(member).rules().review(proposal)?;
-        if (review.required_check.is_some() && self.world.nodes[member].false_stake.is_some())
-            || !self.is_convinced(&review)
-        {
-            return Ok(false);
-        }
-
-        // A node that lacks history can't tell an unfunded validator from one whose key a fork
-        // removed. It warns that no beacon node confirms the exit, and the member looks the
-        // validator up.
-        if review.kind == ProposalKind::ForceExit
-            && self.world.chain.settled().staked() == 0
-            && !self.world.nodes[member].rules().accounts().unknown_executions.is_empty()
-        {
+        let confirms_checks =
+            review.required_checks.iter().all(|check| self.confirms(member, *check, &review));
+        if !confirms_checks || !self.confirms_assignment(&review) {
             return Ok(false);
         }
 
@@ -116,44 +131,60 @@ impl Search {
         let (_, signatures) =
             self.signed.entry(review.hash).or_insert((review.proposal, [].into()));
         signatures.insert(signable.signer(), sign(signable.signer(), review.hash));
-        self.kinds.insert(format!("{:?}", review.kind));
+        let is_catch_up =
+            review.kind == ProposalKind::Payout && review.recipients.len() < self.world.nodes.len();
+        self.kinds.insert(if is_catch_up {
+            "CatchUp".into()
+        } else {
+            format!("{:?}", review.kind)
+        });
         Ok(true)
     }
 
-    fn is_convinced(&self, review: &Review) -> bool {
-        let chain = &self.world.chain;
-        // The member knows who has paid, and remembers no refund that the node does not mention.
-        let believed = |member: usize| {
-            let money = chain.settled().money[member];
-            let mentioned = review.warnings.iter().map(|warning| match warning {
-                Warning::RefundedBefore { wallet, wei } if chain.holder(*wallet) == member => {
-                    wei.get()
-                }
-                Warning::UnknownRefunds => money.refunded,
-                _ => 0,
-            });
-            if chain.settled().is_complete() {
-                return money.claim;
-            }
-            money.claim + money.refunded.saturating_sub(mentioned.max().unwrap_or(0))
-        };
-        let is_assigned_rightly = |position: &MemberIndex| {
+    /// Whether each credited member has really sent that much, and hasn't had it back.
+    fn confirms_assignment(&self, review: &Review) -> bool {
+        let settled = self.world.chain.settled();
+        review.assignment.keys().all(|position| {
             let member = position.as_usize();
             let refunded = review.recipients.iter().find(|it| it.position == *position);
-            let needed = refunded
-                .map_or_else(|| self.contribution(member, chain.settled()), |it| it.wei.get());
-            needed <= believed(member)
+            let needed =
+                refunded.map_or_else(|| self.contribution(member, settled), |it| it.wei.get());
+            needed <= settled.money[member].claim
+        })
+    }
+
+    fn confirms(&self, signer: usize, check: RequiredCheck, review: &Review) -> bool {
+        let chain = &self.world.chain;
+        let amount_for = |member: usize| {
+            let recipient = review.recipients.iter().find(|it| it.position == index(member));
+            recipient.map_or(0, |it| it.wei.get())
+        };
+        let is_due = |member| amount_for(member) <= self.still_due(member) + ROUNDING;
+        let is_refunded = |member: &usize| {
+            chain.settled().money[*member].claim < amount_for(*member) + DUST.get()
         };
 
-        let is_warned =
-            review.warnings.iter().any(|it| matches!(it, Warning::MayShareOverpayment { .. }));
+        match check {
+            _ if self.world.nodes[signer].false_stake.is_some() => false,
+            RequiredCheck::Stake { .. } | RequiredCheck::OwnPayment => true,
+            RequiredCheck::History | RequiredCheck::Overpayment => self.is_fair_to_divide(review),
+            RequiredCheck::Behind { .. } | RequiredCheck::CatchUp => {
+                (0..self.world.nodes.len()).all(is_due)
+            }
+            RequiredCheck::LeftOut { .. } => self.honest.iter().all(is_refunded),
+        }
+    }
+
+    /// Whether a payout gives nobody's own money to the others.
+    fn is_fair_to_divide(&self, review: &Review) -> bool {
+        let chain = &self.world.chain;
         let own_money: u128 = chain.head().money.iter().map(|money| money.claim).sum();
         let total: u128 = review.recipients.iter().map(|it| it.wei.get()).sum();
         let is_own_money = review
             .recipients
             .iter()
             .all(|it| it.wei.get() <= chain.settled().money[it.position.as_usize()].claim);
-        // After the deposits, a member who is warned about a payout asks for a refund instead of
+        // After the deposits, a member who is asked about a payout wants a refund instead of
         // treating it as one.
         let is_refund = is_own_money && chain.settled().deposited_by_safe < 32 * ETH;
         let is_common = chain.settled().is_complete()
@@ -162,13 +193,8 @@ impl Search {
         // makes up for it.
         let settles_everything = chain.head().is_withdrawn
             && review.recipients.iter().all(|it| {
-                let member = it.position.as_usize();
-                let received = chain.head().money[member].received + it.wei.get();
-                received.abs_diff(chain.due(member, chain.head())) <= DUST.get()
+                it.wei.get().abs_diff(self.still_due(it.position.as_usize())) <= DUST.get()
             });
-        let must_check = is_warned || review.required_check == Some(RequiredCheck::History);
-
-        review.assignment.keys().all(is_assigned_rightly)
-            && (!must_check || is_refund || is_common || settles_everything)
+        is_refund || is_common || settles_everything
     }
 }

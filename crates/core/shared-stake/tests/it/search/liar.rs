@@ -133,7 +133,8 @@ impl Search {
         if let Action::ReplaceWallet { new, .. } = proposal.action {
             entry.trial = Some(self.world.forge_trial(new, self.liar));
         }
-        let note = Note { entries: vec![entry], ..Note::default() };
+        let still_owed = self.pick(&[None, Some(Wei::ZERO), Some(Wei::MAX)]);
+        let note = Note { entries: vec![entry], still_owed, ..Note::default() };
         for member in self.honest.clone() {
             if self.rng.random_bool(0.8) {
                 self.world.node(member).receive(self.liar, &note);

@@ -21,6 +21,12 @@ impl Search {
         self.contribution(member, head).saturating_sub(head.money[member].claim)
     }
 
+    /// What a member would get if the Safe were emptied now.
+    pub(super) fn still_due(&self, member: usize) -> u128 {
+        let chain = &self.world.chain;
+        chain.due(member, chain.head()).saturating_sub(chain.head().money[member].received)
+    }
+
     /// A signature stays valid in each reorganization, so only final blocks can justify it.
     pub(super) fn judge_signature(&self, transaction: &SafeTransaction) {
         let (chain, wei) = (&self.world.chain, transaction.value_wei.get());
@@ -58,7 +64,10 @@ impl Search {
                 [swap.oldOwner, swap.newOwner].map(|it| chain.holder(abi::from_address(it)));
             assert_eq!(old, new, "a part goes to another member");
         } else {
-            assert!(wei == 0 || (wei <= MAX_EXIT_FEE.get() && settled.is_complete()), "fee without use");
+            // A node that lacks history can't tell an unfunded validator from one whose key a fork
+            // has removed, and only warns.
+            let may_be_active = settled.is_complete() || !self.has_history;
+            assert!(wei == 0 || (wei <= MAX_EXIT_FEE.get() && may_be_active), "fee without use");
         }
     }
 

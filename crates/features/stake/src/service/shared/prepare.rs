@@ -21,8 +21,8 @@ use hearth_api::shared_stake::{
 use hearth_api::wallet::{MIN_REQUEST_WEI, WalletResult};
 use hearth_home::clock;
 use hearth_shared_stake::{
-    Action, Confirmations, Execution, FIRST_DEPOSIT, MAX_EXIT_FEE, ProposalKind, RefundScope,
-    Refusal as Rule, Request, Review,
+    Action, Confirmations, Execution, FIRST_DEPOSIT, MAX_EXIT_FEE, RefundScope, Refusal as Rule,
+    Request, Review,
 };
 use hearth_text::listed;
 use hearth_types::{ContractCall, MemberIndex, Root, Wei};
@@ -33,7 +33,7 @@ use crate::refusal::Refusal;
 use crate::service::verdict::DepositSource;
 use crate::shared::safe::SafeReader;
 use crate::shared::session::Session;
-use crate::shared::sheet::{ConfirmationBuilder, with_message};
+use crate::shared::sheet::{ConfirmationBuilder, asks_for_assignment, with_message};
 use crate::shared::validator::Freshness;
 use crate::transaction::request_value;
 
@@ -237,20 +237,20 @@ impl<H: Host> ActionCall<'_, H> {
             return Ok(reply);
         }
 
-        // A deposit's confirmation asks a single question, which covers the assignment too.
-        let is_assignment_confirmed = if review.kind == ProposalKind::Deposit {
-            confirmations.doubt
-        } else {
+        let is_answered = if asks_for_assignment(&review) {
             confirmations.assignment
+        } else {
+            confirmations.doubt
         };
         // The member can only confirm the assignment that they were shown.
         let assignment = match self.shown_review(session) {
             Some(shown)
-                if (shown.kind, shown.required_check) != (review.kind, review.required_check) =>
+                if (shown.kind, &shown.required_checks)
+                    != (review.kind, &review.required_checks) =>
             {
                 return Err(Refusal::ChangedSinceShown);
             }
-            Some(shown) if is_assignment_confirmed => shown.assignment.clone(),
+            Some(shown) if is_answered => shown.assignment.clone(),
             _ => BTreeMap::new(),
         };
         let new_wallet = new_wallet.map(|address| parse_wallet(address, session)).transpose()?;
@@ -258,7 +258,7 @@ impl<H: Host> ActionCall<'_, H> {
             assignment,
             new_wallet,
             replaced,
-            has_done_required_check: confirmations.doubt,
+            has_done_required_check: is_answered,
         };
 
         let message = session.rules()?.sign(&review.proposal, &confirmed)?;

@@ -3,7 +3,7 @@
 use hearth_api::alerts::Severity;
 use hearth_api::shared_stake::SharedAction::{Pay, Propose};
 use hearth_api::shared_stake::*;
-use hearth_shared_stake::{Action, Proposal, Refusal as Rule, Transfer, Warning};
+use hearth_shared_stake::{Action, Proposal, Refusal as Rule, RequiredCheck, Transfer, Warning};
 use hearth_types::{ContractCall, Wei};
 use serde_json::json;
 
@@ -40,6 +40,8 @@ async fn exchange_payment_is_claimed_and_the_signers_of_the_deposit_confirm_it()
         assert_eq!((paid.asks, paid.transaction.unwrap().value_wei), (None, rest));
     }
     all.finalize();
+    // Its node tells the others that nothing is owed anymore.
+    let payer = all.nodes[3].view().await.own().unwrap().wallet.clone();
 
     let signer = &all.nodes[0];
     let deposit = signer.explain(Propose { proposal: SharedIntent::Deposit }).await.unwrap();
@@ -47,10 +49,9 @@ async fn exchange_payment_is_claimed_and_the_signers_of_the_deposit_confirm_it()
     let first = signer.prepare(explanation.clone()).await.unwrap();
     let assigned = Warning::Assigned { wallet: all.nodes[3].wallet, wei: arrived };
     assert!(first.sheet.warnings.contains(&assigned.to_string()));
-    assert_eq!(
-        first.asks,
-        Some(SharedQuestion::Doubt { text: text!("shared.doubt.contributions") })
-    );
+    let credited = text!("shared.question.credited", name = payer, amount = "7.998 ETH");
+    let text = format!("{credited} {}", text!("shared.doubt.contributions"));
+    assert_eq!(first.asks, Some(SharedQuestion::Doubt { text }));
     assert_eq!(signer.prepare(deposit).await, Err(Rule::AssignmentUnconfirmed.to_string()));
 
     // The first deposit settles it.
@@ -61,6 +62,37 @@ async fn exchange_payment_is_claimed_and_the_signers_of_the_deposit_confirm_it()
         (view.own().unwrap().paid_wei, view.unknown_origin_wei),
         (Some(Wei::from_eth(8)), None)
     );
+}
+
+#[tokio::test]
+async fn members_wait_for_the_one_who_has_not_paid_and_are_asked_about_money_that_a_refund_leaves()
+{
+    let all = Members::new(false).await;
+    all.open_payments().await;
+    for node in &all.nodes[..3] {
+        node.act(Pay).await;
+    }
+    let wei = Wei::from_eth(8);
+    transfer(&all.chain, spare_wallet().parse().unwrap(), all.cluster.plan.safe(), wei);
+    all.finalize();
+    all.nodes[3].change(SharedChange::Claim { amount_wei: Wei::ZERO }).await.unwrap();
+
+    let node = &all.nodes[0];
+    let view = node.view().await;
+    let names = crate::deposit::abbreviate_address(&view.members[3].wallet);
+    assert_eq!(view.headline, Some(text!("shared.summary.payments", names)));
+    assert!(!view.allows(SharedKind::Deposit));
+
+    let proposal =
+        SharedIntent::Refund { only_excess: false, assignment: Vec::new(), reserved: Vec::new() };
+    let mut refund = node.explain(Propose { proposal }).await.unwrap();
+    let first = node.prepare(PrepareSharedRequest { seen: None, ..refund.clone() }).await.unwrap();
+    let text = RequiredCheck::LeftOut { wei }.to_string();
+    assert_eq!(first.asks, Some(SharedQuestion::Doubt { text }));
+    assert_eq!(node.prepare(refund.clone()).await, Err(Rule::RequiredCheckUnconfirmed.to_string()));
+
+    refund.confirmations.doubt = true;
+    assert!(node.prepare(refund).await.unwrap().message.is_some());
 }
 
 #[tokio::test]

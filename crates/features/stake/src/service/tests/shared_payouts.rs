@@ -107,13 +107,17 @@ async fn two_payouts_in_a_row_warn_while_the_log_scan_fails_or_hangs() {
         );
     }
 
-    for _ in 0..2 {
+    for has_missed_a_payout in [false, true] {
         receive(&all, 4);
         let wei = Wei::new(all.chain.balance_of(all.cluster.plan.safe()));
         let after_failure =
             all.nodes[3].prepare(PrepareSharedRequest::new(Some(all.cluster.id), PAYOUT)).await;
+        let mut warnings = vec![Warning::MayShareOverpayment { wei }.to_string()];
+        if has_missed_a_payout {
+            warnings.push(Warning::ByShares.to_string());
+        }
         for reply in [after_failure.unwrap(), pay_out(&all).await] {
-            assert_eq!(reply.sheet.warnings, [Warning::MayShareOverpayment { wei }.to_string()]);
+            assert_eq!(reply.sheet.warnings, warnings);
             assert_eq!(
                 reply.asks,
                 Some(SharedQuestion::Doubt { text: RequiredCheck::Overpayment.to_string() })
