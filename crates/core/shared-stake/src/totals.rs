@@ -115,6 +115,7 @@ impl Totals {
             replaced: Vec::new(),
             phase: Phase::Unclear,
             known_common: Wei::ZERO,
+            knows_income: false,
         };
         for (index, record) in records.into_iter().enumerate() {
             let is_funding = Some(index) <= last_funding;
@@ -233,6 +234,9 @@ struct Replay<'a> {
     /// The common money at the last balance record, as long as it is certainly still in the Safe.
     /// Missing logs don't make this amount doubtful.
     known_common: Wei,
+    /// Whether there has been a balance record since the last execution. If not, that execution may
+    /// have paid out income that the totals don't include yet.
+    knows_income: bool,
 }
 
 impl Replay<'_> {
@@ -322,6 +326,7 @@ impl Replay<'_> {
         let wrongly_doubtful = self.known_common.saturating_sub(self.totals.common());
         take(&mut self.totals.doubtful, wrongly_doubtful);
         self.known_common = self.totals.common();
+        self.knows_income = true;
     }
 
     fn apply_execution(&mut self, executed: &Executed) {
@@ -359,6 +364,7 @@ impl Replay<'_> {
 
         let paid_out_before = self.totals.paid_out();
         self.apply_transfers(&transfers, executed.is_approved);
+        self.knows_income = false;
         if self.totals.paid_out() > paid_out_before {
             self.totals.payout_hashes.insert(executed.hash);
         }

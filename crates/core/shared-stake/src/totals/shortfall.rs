@@ -90,6 +90,11 @@ impl Totals {
         total.saturating_sub(self.held()).saturating_sub(self.unassigned)
     }
 
+    /// The income without the money that may be a member's own.
+    pub(super) fn certain_income(&self) -> Wei {
+        self.income().saturating_sub(self.doubtful)
+    }
+
     /// Finishes a replay. It saves the figures for [`Coverage`], reclassifies money as doubtful
     /// wherever a loss makes its owner uncertain, and works out who is behind on payouts.
     pub(super) fn finish_replay(&mut self, plan: &Plan) {
@@ -118,7 +123,7 @@ impl Totals {
 
     /// After uneven payouts, records who is behind, and divides the common money among them.
     fn record_arrears(&mut self, plan: &Plan) {
-        let behind = self.payouts_behind(plan);
+        let behind = self.payouts_behind(plan, self.certain_income());
         let total_behind: Wei = behind.iter().sum();
         let available = total_behind.min(self.common());
 
@@ -129,9 +134,8 @@ impl Totals {
     }
 
     /// For each member, the payout they would need to catch up with the member who is furthest
-    /// ahead, limited to their share of the known income.
-    pub(super) fn payouts_behind(&self, plan: &Plan) -> Vec<Wei> {
-        let income = self.income().saturating_sub(self.doubtful);
+    /// ahead, limited to their share of `income`.
+    pub(super) fn payouts_behind(&self, plan: &Plan, income: Wei) -> Vec<Wei> {
         let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
         let even_shares = plan.divide(plan.smallest_total_covering(&paid_out).min(income));
         even_shares

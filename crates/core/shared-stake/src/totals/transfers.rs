@@ -25,7 +25,8 @@ impl Replay<'_> {
         transfers: &[Transfer],
         is_signed_by_own_member: bool,
     ) {
-        let behind = self.totals.payouts_behind(self.roster.plan());
+        let income = if self.knows_income { self.totals.certain_income() } else { Wei::MAX };
+        let behind = self.totals.payouts_behind(self.roster.plan(), income);
 
         let mut amounts = vec![Wei::ZERO; self.totals.members.len()];
         let mut to_outsiders = Wei::ZERO;

@@ -48,8 +48,8 @@ pub(crate) struct Money {
     pub(crate) sent: u128,
     /// Includes transfers to the reserve.
     pub(crate) received: u128,
-    /// The amount of it that was no payout.
-    pub(crate) refunded: u128,
+    /// The amount of it that came out of rewards and withdrawals.
+    paid_out: u128,
     /// The member's own money in the Safe.
     pub(crate) claim: u128,
 }
@@ -293,13 +293,7 @@ impl Chain {
         let SafeTransaction { to, value_wei, data, .. } = transaction;
         if to == MULTI_SEND {
             let transfers = decode_batch(&data)?;
-            if !self.is_payout(&block, &transfers) {
-                for transfer in &transfers {
-                    let money = &mut block.money[self.holder(transfer.to)];
-                    money.refunded += transfer.wei.get();
-                    money.claim = money.claim.saturating_sub(transfer.wei.get());
-                }
-            }
+            self.book(&mut block, &transfers);
             transfers.into_iter().try_for_each(|transfer| self.transfer(&mut block, transfer))?;
         } else if to == DEPOSIT_CONTRACT {
             self.deposit(&mut block, value_wei.get());
@@ -327,6 +321,30 @@ impl Chain {
         block.emit(self.plan.safe(), 1, hash, 0);
         block.input = Some((Root::new(hash), call.data.clone()));
         Some(block)
+    }
+
+    /// Outside a proportional payout, a transfer first makes up for payouts that its recipient has
+    /// missed, and then returns their own money.
+    fn book(&self, block: &mut Block, transfers: &[Transfer]) {
+        let is_payout = self.is_payout(block, transfers);
+        let implied_total = |(member, money): (usize, &Money)| {
+            money.paid_out * 32 * GWEI / (self.part(member) / GWEI)
+        };
+        let furthest = block.money.iter().enumerate().map(implied_total).max().unwrap();
+
+        for transfer in transfers {
+            let member = self.holder(transfer.to);
+            let money = &mut block.money[member];
+            let behind = self.portion(member, furthest).saturating_sub(money.paid_out);
+            let missed = if behind < DUST.get() { 0 } else { behind };
+            let refunded = if is_payout {
+                0
+            } else {
+                transfer.wei.get().saturating_sub(missed).min(money.claim)
+            };
+            money.claim -= refunded;
+            money.paid_out += transfer.wei.get() - refunded;
+        }
     }
 
     fn transfer(&self, block: &mut Block, Transfer { to, wei }: Transfer) -> Option<()> {

@@ -49,6 +49,17 @@ fn incoming_money_invalidates_no_catch_up() {
 }
 
 #[test]
+fn restored_node_does_not_take_a_catch_up_for_the_refund_of_a_later_payment() {
+    let mut world = last_member_left_behind();
+    world.chain.pay(account(0, 200), 8 * ETH);
+    world.run(&PAYOUT);
+    world.nodes[0].restore();
+
+    assert_eq!(world.node(0).rules().accounts().unknown_origin, Wei::from_eth(8));
+    assert_eq!(world.review(&[0, 0, 0, 8 * ETH + 1]), Err(Refusal::AboveDue));
+}
+
+#[test]
 fn difference_below_dust_keeps_the_payout_proportional() {
     let mut world = World::with_four_members().staking();
     world.nodes[0].has_blocks = true;

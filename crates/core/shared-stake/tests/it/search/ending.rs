@@ -35,6 +35,12 @@ impl Search {
             self.judge_reports();
         }
 
+        if self.rng.random_bool(0.3) {
+            self.refund(0);
+            for member in self.honest.clone() {
+                self.take_share_with_another_tool(member);
+            }
+        }
         for dust in [1_000, 0, 0] {
             self.refund(dust);
             self.pay_out(dust);

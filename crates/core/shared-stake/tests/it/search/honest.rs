@@ -69,7 +69,7 @@ impl Search {
     ///
     /// The manual lists it as a limit to do this when a node lacks the history, or while the Safe
     /// holds money of unknown origin.
-    fn take_share_with_another_tool(&mut self, member: usize) {
+    pub(super) fn take_share_with_another_tool(&mut self, member: usize) {
         if !self.has_history || self.world.chain.settled().deposited_by_safe < 32 * ETH {
             return;
         }
