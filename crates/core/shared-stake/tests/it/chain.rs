@@ -167,7 +167,9 @@ impl Chain {
         let claims: u128 = block.money.iter().map(|money| money.claim).sum();
         let shares_rewards =
             block.deposited_by_safe >= 32 * ETH && total + claims <= block.safe.balance.get();
-        block.is_complete() && self.is_by_parts(transfers) && (shares_rewards || !is_own_money)
+        // A wei for one member is proportional too, after rounding.
+        let pays_everyone = transfers.len() == block.money.len() && self.is_by_parts(transfers);
+        block.is_complete() && pays_everyone && (shares_rewards || !is_own_money)
     }
 
     /// All that a member should have received once the Safe is emptied after this block.
