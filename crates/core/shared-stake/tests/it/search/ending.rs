@@ -43,6 +43,8 @@ impl Search {
         }
         for dust in [1_000, 0, 0] {
             self.refund(dust);
+            // Nodes may have booked a part of that refund as a catch-up, which leaves more to return.
+            self.refund(0);
             self.pay_out(dust);
         }
         self.share_unclaimed_money();
@@ -129,9 +131,23 @@ impl Search {
     fn enforce_unless_empty(&mut self, request: &Request, dust: u128) {
         use Refusal::{AssignmentNeeded, NothingToPayOut, NothingToRefund};
         let proposed = self.world.node(self.honest[0]).rules().propose(request);
-        if !matches!(proposed, Err(NothingToRefund | NothingToPayOut | AssignmentNeeded { .. })) {
-            self.enforce(request, dust);
+        match proposed {
+            Err(NothingToRefund | NothingToPayOut | AssignmentNeeded { .. }) => {}
+            Ok(review) if self.is_disputed_exit_fee(&review) => {}
+            _ => self.enforce(request, dust),
         }
+    }
+
+    /// A listed limit: nodes with different histories can disagree about whose money paid an exit
+    /// fee, and that much then stays in the Safe.
+    fn is_disputed_exit_fee(&mut self, review: &Review) -> bool {
+        let total: u128 = review.recipients.iter().map(|it| it.wei.get()).sum();
+        if total > self.disputable() {
+            return false;
+        }
+        self.honest.iter().any(|member| {
+            self.world.node(*member).rules().review(&review.proposal) == Err(Refusal::AboveDue)
+        })
     }
 
     /// The liar pays `dust` before each signature.

@@ -79,10 +79,11 @@ impl Search {
         for (member, money) in settled.money.iter().enumerate() {
             let wei = chain.amount_for(member, &transfers);
             let due = chain.due(member, settled).saturating_sub(money.received);
-            // A payout shares the dust of unknown senders.
+            // A payout shares the dust of unknown senders. A member who has had some of that can
+            // still get their own dust back.
             let limit = match (is_payout, settled.is_complete()) {
                 (true, _) => due + DUST.get(),
-                (false, true) => due + ROUNDING,
+                (false, true) => due.max(money.claim.min(DUST.get())) + ROUNDING,
                 (false, false) => money.claim + ROUNDING,
             };
             assert!(
@@ -110,6 +111,12 @@ impl Search {
         }
     }
 
+    /// The exit fees that the Safe has paid, along with any dust that is refunded with them.
+    pub(super) fn disputable(&self) -> u128 {
+        let fees = self.world.chain.head().exit_fees;
+        if fees == 0 { 0 } else { fees + DUST.get() }
+    }
+
     /// The allowed losses are a first deposit that is given up, the exit fees that the Safe has
     /// paid, dust of unknown origin that a payout has divided, and rounding.
     pub(super) fn judge_end(&self) {
@@ -126,7 +133,7 @@ impl Search {
             );
         }
         assert!(
-            end.safe.balance.get() < end.money.len() as u128,
+            end.safe.balance.get() < end.money.len() as u128 + self.disputable(),
             "{} wei stay in the Safe",
             end.safe.balance
         );
