@@ -10,8 +10,8 @@ use crate::amount::DUST;
 /// The member's statement that some of the money from unknown senders is theirs, for example
 /// because they paid from an exchange.
 ///
-/// A claim lowers what the member's node asks them to pay, and reports as owed. The money becomes theirs when
-/// the signers of a deposit or a refund confirm it.
+/// A claim lowers what the member's node asks them to pay, and reports as owed. The money becomes
+/// theirs when the signers of a deposit or a refund confirm it.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Claim {
     /// The amount that the member says they sent.

@@ -112,7 +112,8 @@ pub enum RequiredCheck {
     History,
     /// A payout includes money that may be one member's.
     Overpayment,
-    /// This member has received this much less than their share, and a payout doesn't make up for it.
+    /// This member has received this much less than their share, and a payout doesn't make up for
+    /// it.
     Behind { wallet: ExecutionAddress, wei: Wei },
     /// A payout only pays the members who are behind, going by the earlier transfers.
     CatchUp,

@@ -70,7 +70,8 @@ pub struct Account {
     /// left the Safe in a way that this node can't trace.
     pub paid_out: Option<Wei>,
     /// The member's rewards minus penalties, in wei. `None` if the stake isn't complete, if
-    /// `in_validator` or `paid_out` is unknown, or if the next payout may include a member's payment.
+    /// `in_validator` or `paid_out` is unknown, or if the next payout may include a member's
+    /// payment.
     pub earned: Option<i128>,
     pub reserve: ExecutionAddress,
     pub in_reserve: Wei,

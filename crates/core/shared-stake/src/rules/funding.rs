@@ -161,7 +161,8 @@ impl Rules<'_> {
     /// The other members whose own payments don't cover their contribution, and whose own nodes say
     /// that the assignable money doesn't either. Each comes with the amount that is lacking.
     ///
-    /// This only applies to the first deposit. After that, a member could use it to strand the 1 ETH.
+    /// This only applies to the first deposit. After that, a member could use it to strand the 1
+    /// ETH.
     fn still_owing(&self, totals: &Totals) -> Vec<(MemberIndex, Wei)> {
         if !self.is_first_deposit_next() {
             return Vec::new();

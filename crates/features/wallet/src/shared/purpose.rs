@@ -123,7 +123,8 @@ fn is_intended(
         (SharedIntent::Deposit, Action::Deposit { .. })
         | (SharedIntent::ForceExit, Action::ForceExit { .. })
         | (SharedIntent::Cancel, Action::Cancel) => true,
-        // A payout that isn't proportional is a catch-up, which leaves out whoever is furthest ahead.
+        // A payout that isn't proportional is a catch-up, which leaves out whoever is furthest
+        // ahead.
         (SharedIntent::Payout { reserved }, Action::Distribute { .. }) => {
             let leaves_someone_out = recipients.len() < copy.roster.plan().members().len();
             go_to_reserves(reserved) && (is_proportional_payout(copy, action) || leaves_someone_out)

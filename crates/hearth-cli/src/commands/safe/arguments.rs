@@ -165,8 +165,8 @@ pub(super) enum WalletCommand {
     /// Overpayments stay in the Safe.
     ///
     /// This pays out rewards, and also the stake after an exit. It's available once the full
-    /// deposit is finalized. If some members have received less than their share, it only pays them,
-    /// and the rest needs another payout.
+    /// deposit is finalized. If some members have received less than their share, it only pays
+    /// them, and the rest needs another payout.
     Payout {
         #[command(flatten)]
         checked: Checked,
@@ -260,8 +260,8 @@ pub(super) enum NodeCommand {
     },
     /// Claim the funds of unknown origin that you sent, for example from an exchange.
     ///
-    /// Your node then only asks you for the remainder, and the first deposit can go ahead. The funds count as yours once the members
-    /// who sign the deposit confirm your claim.
+    /// Your node then only asks you for the remainder, and the first deposit can go ahead. The
+    /// funds count as yours once the members who sign the deposit confirm your claim.
     Claim {
         /// The amount that arrived in the Safe, in ETH. Enter 0 if none of it is yours.
         #[arg(value_name = "ETH", value_parser = input::ether)]

@@ -43,7 +43,8 @@ impl Search {
         }
         for dust in [1_000, 0, 0] {
             self.refund(dust);
-            // Nodes may have booked a part of that refund as a catch-up, which leaves more to return.
+            // Nodes may have booked a part of that refund as a catch-up, which leaves more to
+            // return.
             self.refund(0);
             self.pay_out(dust);
         }
