@@ -52,11 +52,12 @@ impl StakeFolder {
         let reason = match SharedCluster::open(&self.path, &self.options) {
             Ok(Some(cluster)) => return Ok(cluster),
             Ok(None) => text!("shared.node.planLost"),
-            // Supplying the plan again only helps if its file is damaged.
+            // The file may be intact, so it must not be replaced.
             Err(SharedStakeError::Unreadable { path, source })
                 if matches!(source, StateError::Unreadable(_)) || source.may_be_newer() =>
             {
-                explain_load_error(&path, &source, &text!("shared.node.planLost"))
+                let reason = explain_load_error(&path, &source, &text!("shared.node.planLost"));
+                return Err(Refusal::NoSharedPlan { reason });
             }
             Err(error) => error.to_string(),
         };

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Mutex;
 
@@ -39,6 +40,13 @@ pub(super) fn update(
 ) -> Result<(), UiError> {
     static ONE_WRITER: Mutex<()> = Mutex::new(());
     let _guard = ONE_WRITER.lock();
+
+    // A file that can't be read may be intact, and replacing it would lose its record of payments.
+    if let Err(error) = fs::read(file)
+        && error.kind() != ErrorKind::NotFound
+    {
+        return Err(UiError::because(ErrorCode::Unwritable, error));
+    }
 
     let mut copies = read(file);
     let copy = change(copies.remove(&cluster))?;

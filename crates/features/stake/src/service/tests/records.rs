@@ -48,12 +48,15 @@ async fn unreadable_damaged_and_newer_records_each_get_their_own_advice_and_are_
 }
 
 #[tokio::test]
-async fn plan_from_a_newer_version_asks_for_an_update() {
+async fn plan_from_a_newer_version_asks_for_an_update_and_is_kept() {
     let mut all = Members::new(false).await;
     let node = &mut all.nodes[0];
-    spoil(&node.folder.path.join(SHARED_PLAN), Some(r#"{"plan":{"version":99}}"#));
+    node.view().await;
+    let (plan, newer) = (node.folder.path.join(SHARED_PLAN), r#"{"plan":{"version":99}}"#);
+    spoil(&plan, Some(newer));
     node.restart();
 
     let advice = node.view().await.obstacle.unwrap().reason;
     assert!(advice.contains("update Hearth"), "{advice}");
+    assert_eq!(fs::read_to_string(plan).unwrap(), newer);
 }
