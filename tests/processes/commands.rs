@@ -79,6 +79,7 @@ impl WorkingFolder {
             let keystore: Value = serde_json::from_slice(&keystore).unwrap();
             assert!(warnings.contains(keystore["pubkey"].as_str().unwrap()), "{warnings}");
         }
+        assert!(warnings.contains("Rocket Pool"), "{warnings}");
         assert!(
             warnings.contains("keystores from") && warnings.contains("will be slashed"),
             "{warnings}"

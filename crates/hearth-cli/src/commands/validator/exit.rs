@@ -61,7 +61,10 @@ pub(super) async fn sign_in_cluster(
         return Ok(ExitCode::SUCCESS);
     }
 
-    let chosen = choose(&facts.validators, &arguments.validators)?;
+    let mut chosen = choose(&facts.validators, &arguments.validators)?;
+    if arguments.validators == ["all"] && !arguments.override_stake_check {
+        output::warnings(&leave_out_unfunded(&mut chosen));
+    }
     let request = |nonce| ExitRequest {
         cluster: Some(facts.cluster),
         validators: chosen.iter().map(|validator| validator.pubkey).collect(),
@@ -145,6 +148,24 @@ fn choose(all: &[ValidatorDetail], wanted: &[String]) -> anyhow::Result<Vec<Vali
         }
     }
     Ok(chosen)
+}
+
+/// Removes the validators that lack their stake, and returns a warning for each. If that would
+/// remove them all, they stay, so that the node explains why they can't exit.
+fn leave_out_unfunded(chosen: &mut Vec<ValidatorDetail>) -> Vec<String> {
+    let is_unfunded = |validator: &ValidatorDetail| validator.stage == ValidatorStage::Unfunded;
+    if chosen.iter().all(is_unfunded) {
+        return Vec::new();
+    }
+
+    let unfunded = chosen.extract_if(.., |validator| is_unfunded(validator));
+    Vec::from_iter(unfunded.map(|validator| {
+        format!(
+            "validator {} is left out, because it doesn't have its full stake. To sign its exit \
+             anyway, add --override-stake-check",
+            display_name(&validator)
+        )
+    }))
 }
 
 /// Lists the validators with their exit status, and suggests the next command.
@@ -288,6 +309,19 @@ mod tests {
         for refused in ["", "8", "0x", "0xa", "0xee00", "7 "] {
             assert_eq!(chosen(&[refused]), None, "{refused:?}");
         }
+    }
+
+    #[test]
+    fn unfunded_validator_does_not_stop_the_others_from_exiting() {
+        let funded = validator(0xaa, Some(7));
+        let unfunded =
+            ValidatorDetail { stage: ValidatorStage::Unfunded, ..validator(0xcd, Some(8)) };
+        let mut chosen = vec![unfunded.clone(), funded.clone()];
+        assert!(leave_out_unfunded(&mut chosen).concat().starts_with("validator 8 is left out"));
+        assert_eq!(chosen, [funded]);
+
+        let mut alone = vec![unfunded];
+        assert_eq!((leave_out_unfunded(&mut alone).len(), alone.len()), (0, 1));
     }
 
     #[test]

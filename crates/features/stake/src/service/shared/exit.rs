@@ -33,12 +33,9 @@ impl<H: Host> StakeService<H> {
             Some(Err(Rule::Changed(changes))) => {
                 Some(Warning::ExitIntoChangedSafe(changes).to_string())
             }
-            // These two errors mean that the members have replaced a wallet through Hearth.
-            Some(Ok(()) | Err(Rule::WalletUnconfirmed { .. } | Rule::ExecutionNotFinal))
-                if is_current =>
-            {
-                None
-            }
+            // A wallet that this member hasn't confirmed gets the warning too, because any peer can
+            // report its replacement as a proposal.
+            Some(Ok(())) if is_current => None,
             _ => Some(text!("shared.caution.exitIntoUncheckedSafe")),
         }
     }

@@ -2,10 +2,10 @@
 
 use hearth_api::cluster::ValidatorStage;
 use hearth_api::exit::{ExitDetail, ExitRequest, ExitStage};
-use hearth_api::shared_stake::SharedAction::{Pay, Propose};
-use hearth_api::shared_stake::{PrepareSharedRequest, SharedIntent};
+use hearth_api::shared_stake::SharedAction::{Pay, Propose, Trial};
+use hearth_api::shared_stake::{PrepareSharedRequest, SharedChange, SharedIntent};
 
-use super::members::{Members, Node};
+use super::members::{Members, Node, spare_wallet};
 use super::*;
 
 #[tokio::test]
@@ -82,6 +82,20 @@ async fn exit_warns_but_goes_ahead_if_the_safe_cannot_be_read() {
     assert!(check_exit(node, false).await.unwrap().contains("It has a module"));
     node.service.host.execution_client = None;
     assert!(check_exit(node, false).await.unwrap().contains("It has a module"));
+}
+
+#[tokio::test]
+async fn exit_warns_until_the_member_has_confirmed_a_new_wallet() {
+    let mut all = Members::new(true).await;
+    let (position, address) = (hearth_types::MemberIndex::new(3), spare_wallet());
+    all.nodes[3].act(Trial { wallet: Some(spare_wallet()) }).await;
+    all.execute(SharedIntent::ReplaceWallet { position, wallet: spare_wallet() }).await;
+
+    let node = &mut all.nodes[0];
+    set_stage(node, ValidatorStage::Active);
+    assert!(check_exit(node, false).await.unwrap().contains("can't check the Safe"));
+    node.change(SharedChange::ConfirmWallet { address, replaced: Some(position) }).await.unwrap();
+    assert_eq!(check_exit(node, false).await.as_deref(), Ok(""));
 }
 
 #[tokio::test]

@@ -127,6 +127,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
             output::warnings(&opened.warnings);
 
             copies.check(&opened.validators())?;
+            let reason = "These validators may belong to a staking pool such as Rocket Pool.";
+            output::warnings(&[hearth_text::text!("split.pool.risks", reason)]);
             choice.removal_step(&folder, &opened.validators())?;
             creation.history =
                 old_history(&history, &folder, &opened.validators(), &creation.network()?)?;
