@@ -124,8 +124,7 @@ fn refunding_everyone_includes_a_member_who_paid_from_an_exchange() {
 
     // Another member's node doesn't know whose money that is, so it asks.
     let everyone = refund(RefundScope::All);
-    let left_out = RequiredCheck::LeftOut { wei: Wei::new(FROM_EXCHANGE) };
-    assert_eq!(members.review(&everyone).required_checks, [left_out]);
+    assert_eq!(members.review(&everyone).required_checks, [RequiredCheck::LeftOut]);
 
     members.decide(&everyone);
     assert_eq!(members.balances(), [SAVINGS, SAVINGS, SAVINGS, SAVINGS + FROM_EXCHANGE]);

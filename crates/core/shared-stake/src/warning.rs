@@ -112,13 +112,14 @@ pub enum RequiredCheck {
     History,
     /// A payout includes money that may be one member's.
     Overpayment,
-    /// This member has received this much less than their share, and a payout doesn't make up for
-    /// it.
+    /// This member has received this much less than their share, and a payout may not leave enough
+    /// to make up for it.
     Behind { wallet: ExecutionAddress, wei: Wei },
     /// A payout only pays the members who are behind, going by the earlier transfers.
     CatchUp,
-    /// A refund of everything leaves this much money from unknown senders in the Safe.
-    LeftOut { wei: Wei },
+    /// A refund of everything leaves money from unknown senders in the Safe. The amount is in a
+    /// warning, because anyone could keep changing it while the signer reads the question.
+    LeftOut,
 }
 
 impl fmt::Display for RequiredCheck {
@@ -135,7 +136,7 @@ impl fmt::Display for RequiredCheck {
                 )
             }
             Self::CatchUp => text!("shared.doubt.catchUp"),
-            Self::LeftOut { wei } => text!("shared.doubt.leftOut", amount = wei.format_eth()),
+            Self::LeftOut => text!("shared.doubt.leftOut"),
             Self::Stake { wei } => text!("shared.doubt.stake", amount = wei.format_eth()),
         })
     }

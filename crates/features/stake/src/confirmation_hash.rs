@@ -175,7 +175,7 @@ impl HashFields for RequiredCheck {
             Self::Overpayment => hasher.variant("overpayment"),
             Self::Behind { wallet, wei } => hasher.variant("behind").field(wallet).field(wei),
             Self::CatchUp => hasher.variant("catch-up"),
-            Self::LeftOut { wei } => hasher.variant("left-out").field(wei),
+            Self::LeftOut => hasher.variant("left-out"),
         }
     }
 }

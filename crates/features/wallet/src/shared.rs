@@ -34,7 +34,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::shared_stake::{
     ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange,
-    SharedIntent, SharedQuestion, SharedStakeView,
+    SharedQuestion, SharedStakeView,
 };
 use hearth_api::wallet::{SafeMessage, Transaction};
 use hearth_shared_stake::{Action, FIRST_DEPOSIT, Proposal, Refusal};
@@ -234,7 +234,7 @@ impl SharedReview {
         }
 
         if let (PlanSource::Confirmed(_), Purpose::Sign(proposal)) = (source, &purpose)
-            && let Some(text) = own_question(&copy, &prepare_request.action, &proposal.action)
+            && let Some(text) = own_question(&copy, &proposal.action)
         {
             require_answer(&mut reply, text, &prepare_request)?;
         }
@@ -278,41 +278,44 @@ impl SharedReview {
 }
 
 /// What the member must look up before they approve this action, whatever their server says.
-fn own_question(copy: &PlanCopy, requested: &SharedAction, action: &Action) -> Option<String> {
-    match (requested, action) {
+fn own_question(copy: &PlanCopy, action: &Action) -> Option<String> {
+    match action {
         // The second deposit has no valid signature, so it would be lost without the first.
-        (_, Action::Deposit { amount }) if *amount > FIRST_DEPOSIT => {
+        Action::Deposit { amount } if *amount > FIRST_DEPOSIT => {
             let safe = checksum_address(&copy.safe());
             Some(text!("shared.app.firstDeposit", validator = copy.validator, safe))
         }
-        // Only the Safe's history shows who is behind on payouts.
-        (SharedAction::Propose { proposal: SharedIntent::Payout { .. } }, _)
-            if !is_proportional_payout(copy, action) =>
-        {
-            Some(text!("shared.app.catchUp"))
+        // Only the Safe's history shows who is owed a refund or is behind on payouts.
+        Action::Distribute { .. } if !is_proportional_payout(copy, action) => {
+            Some(text!("shared.app.uneven"))
         }
         _ => None,
     }
 }
 
-/// Replaces the node's question with the app's own, and refuses a second request that doesn't
-/// confirm it.
+/// Puts the app's own question in front of the node's, and refuses a second request that doesn't
+/// confirm them.
 fn require_answer(
     reply: &mut PrepareSharedReply,
-    text: String,
+    own: String,
     prepare_request: &PrepareSharedRequest,
 ) -> Result<(), WalletError> {
-    let is_first_request = prepare_request.seen.is_none();
-    require(
-        is_first_request || prepare_request.confirmations.doubt,
-        Refusal::RequiredCheckUnconfirmed.into(),
-    )?;
+    let answers = &prepare_request.confirmations;
+    let (question, is_answered) = match reply.asks.take() {
+        Some(SharedQuestion::Assignment { text }) => {
+            (SharedQuestion::Assignment { text: format!("{own} {text}") }, answers.assignment)
+        }
+        Some(SharedQuestion::Doubt { text }) => {
+            (SharedQuestion::Doubt { text: format!("{own} {text}") }, answers.doubt)
+        }
+        Some(SharedQuestion::Wallet { .. }) | None => {
+            (SharedQuestion::Doubt { text: own }, answers.doubt)
+        }
+    };
+    reply.asks = Some(question);
 
-    let asked_by_node = reply.asks.replace(SharedQuestion::Doubt { text });
-    if let Some(SharedQuestion::Doubt { text }) = asked_by_node {
-        reply.sheet.warnings.push(text);
-    }
-    Ok(())
+    let is_first_request = prepare_request.seen.is_none();
+    require(is_first_request || is_answered, Refusal::RequiredCheckUnconfirmed.into())
 }
 
 /// Records a payment or a deposit approval in the stored copy, before the wallet gets it. A repeat

@@ -16,9 +16,9 @@
 //! So a payout can exceed the common money. The signer is then warned that the excess may be one
 //! member's overpayment, and must confirm that it isn't. Paying out 2.0 here has an excess of 1.2.
 //!
-//! If another tool has paid the members unevenly, the next payout is a *catch-up*: it only pays the
-//! members who are behind. The rest is left for an ordinary payout, because version 0.2.0 accepts
-//! each of the two, but not both in one batch.
+//! If another tool has paid the members unevenly, payouts leave enough common money for those who
+//! are behind. Once only that is left, the next payout is a *catch-up*, which pays just them. The
+//! two are separate, because version 0.2.0 doesn't accept both in one batch.
 
 use hearth_types::Wei;
 
@@ -59,12 +59,22 @@ impl Rules<'_> {
     }
 
     /// The amounts of a new payout, by member.
+    ///
+    /// A catch-up comes last, because it may never succeed. The signers may disagree with it, and a
+    /// member can stay behind by paying into the Safe just before it executes.
     pub(super) fn next_payout(&self) -> Vec<Wei> {
         let catch_up = self.catch_up();
-        if catch_up.iter().any(|wei| !wei.is_zero()) {
-            return catch_up;
+        if catch_up.iter().all(|wei| wei.is_zero()) {
+            return self.state.plan().divide(self.next_payout_total());
         }
-        self.state.plan().divide(self.next_payout_total())
+
+        let spare = self.common_beyond_arrears();
+        if spare >= DUST { self.state.plan().divide(spare) } else { catch_up }
+    }
+
+    /// The common money that isn't needed for a catch-up.
+    fn common_beyond_arrears(&self) -> Wei {
+        self.head_totals.common().saturating_sub(self.arrears().iter().sum())
     }
 
     /// What each member gets if everything is paid out, including any catch-up.
@@ -121,11 +131,12 @@ impl Rules<'_> {
             findings.warnings.push(Warning::ByShares);
         }
 
-        // This isn't refused, because version 0.2.0 proposes such payouts, and because nodes with
-        // different histories could otherwise block each other.
+        // A payout that takes the money for a catch-up isn't refused, because version 0.2.0
+        // proposes such payouts, and nodes with different histories could block each other.
+        let takes_arrears = total > self.common_beyond_arrears();
         let members = self.state.roster.wallets().into_iter().zip(&self.head_totals.members);
         for (wallet, member) in members {
-            if !member.behind.is_zero() {
+            if takes_arrears && !member.behind.is_zero() {
                 findings.required_checks.push(RequiredCheck::Behind { wallet, wei: member.behind });
             }
         }

@@ -25,8 +25,8 @@ pub enum Request {
         /// The members whose amounts go to their reserves instead of their wallets.
         reserved: Vec<MemberIndex>,
     },
-    /// Divides all the money that belongs to the members jointly or, if some have received less
-    /// than their share, pays those members first.
+    /// Divides all the money that belongs to the members jointly. Anything that is owed to members
+    /// who have received less than their share is left for a payout of its own.
     Payout {
         /// The members whose amounts go to their reserves instead of their wallets.
         reserved: Vec<MemberIndex>,

@@ -51,9 +51,12 @@ impl Rules<'_> {
         if scope == RefundScope::All {
             // Whoever is left out would need approvals from members who already have their money.
             let assigned = findings.assignment.values().sum();
-            let unassigned = self.finalized_totals.assignable().saturating_sub(assigned);
+            let unassigned = self.head_totals.assignable().saturating_sub(assigned);
             if unassigned >= DUST {
-                findings.required_checks.push(RequiredCheck::LeftOut { wei: unassigned });
+                findings.required_checks.push(RequiredCheck::LeftOut);
+                if findings.assignment.is_empty() {
+                    findings.warnings.push(Warning::UnknownStays { wei: unassigned });
+                }
             }
 
             let held = Vec::from_iter(self.head_totals.members.iter().map(|member| member.held));
@@ -113,8 +116,7 @@ impl Rules<'_> {
     /// Adds to `findings` that each member is credited with their entry in `amounts` out of the
     /// assignable money, along with the warnings that the signer needs in order to confirm that.
     pub(super) fn add_assignment(&self, findings: &mut Findings, amounts: Vec<Wei>) {
-        let left_unassigned =
-            self.finalized_totals.assignable().saturating_sub(amounts.iter().sum());
+        let left_unassigned = self.head_totals.assignable().saturating_sub(amounts.iter().sum());
 
         let members = self.state.roster.wallets().into_iter().zip(&self.finalized_totals.members);
         for ((position, wei), (wallet, member)) in MemberIndex::enumerate(amounts).zip(members) {

@@ -334,3 +334,18 @@ fn claim_outlasts_a_later_payment_and_covers_nobody_else() {
     world.node(0).claim(8 * ETH).unwrap();
     assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));
 }
+
+#[test]
+fn refund_of_everything_asks_about_unknown_money_that_is_not_finalized_yet() {
+    let mut world = paid_by(3);
+    world.chain.pay(account(3, 200), FROM_EXCHANGE);
+
+    let review = world.propose(&refund(RefundScope::All)).unwrap();
+    assert_eq!(review.required_checks, [RequiredCheck::LeftOut]);
+    assert_eq!(review.warnings, [Warning::UnknownStays { wei: Wei::new(FROM_EXCHANGE) }]);
+
+    // A different question would make the signer start again.
+    world.chain.pay(account(0, 200), 1);
+    let again = world.propose(&refund(RefundScope::All)).unwrap();
+    assert_eq!(again.required_checks, review.required_checks);
+}

@@ -17,7 +17,7 @@ fn last_member_left_behind() -> World {
 }
 
 #[test]
-fn payout_first_pays_the_member_who_is_behind_and_then_everyone() {
+fn payout_leaves_the_money_of_the_member_who_is_behind_and_the_next_one_pays_them() {
     let mut world = last_member_left_behind();
     world.chain.reward(16 * ETH);
     let accounts = world.node(0).rules().accounts();
@@ -25,15 +25,51 @@ fn payout_first_pays_the_member_who_is_behind_and_then_everyone() {
     assert_eq!(in_safe, [8 * ETH, 4 * ETH, 3 * ETH, 3 * ETH]);
     assert_eq!(accounts.unknown_origin, Wei::ZERO);
 
+    assert_eq!(world.propose(&PAYOUT).unwrap().required_checks, []);
+    world.run(&PAYOUT);
+    assert_eq!(world.received(), [24 * ETH, 12 * ETH, 9 * ETH, ETH]);
+
     let review = world.propose(&PAYOUT).unwrap();
     assert_eq!(
         (review.required_checks, review.warnings),
         (vec![RequiredCheck::CatchUp], Vec::new())
     );
     world.run(&PAYOUT);
-    assert_eq!(world.received(), [16 * ETH, 8 * ETH, 6 * ETH, 2 * ETH]);
-    world.run(&PAYOUT);
     assert_eq!(world.received(), [24 * ETH, 12 * ETH, 9 * ETH, 3 * ETH]);
+}
+
+#[test]
+fn member_who_stays_behind_on_purpose_holds_up_no_payout() {
+    let mut world = last_member_left_behind();
+    let catch_up = world.agree(&PAYOUT);
+    world.chain.pay(account(3, 0), 2 * ETH);
+    assert_eq!(world.execute(0, catch_up), Ok(true));
+
+    // This is less than the member is behind by.
+    world.chain.reward(ETH);
+    world.chain.finalize();
+    assert_eq!(world.propose(&PAYOUT).unwrap().required_checks, []);
+    world.run(&PAYOUT);
+    assert_eq!(world.received()[0], 16 * ETH + ETH / 2);
+}
+
+#[test]
+fn member_who_only_seems_to_be_behind_holds_up_no_payout() {
+    let mut world = World::with_four_members().staking();
+    world.nodes.iter_mut().for_each(|node| node.has_blocks = true);
+    world.chain.reward(4 * ETH);
+    world.chain.pay(account(3, 200), ETH / 20);
+    for member in 0..4 {
+        let mut amounts = [0; 4];
+        amounts[member] = ETH;
+        world.act_outside(world.distribution(&amounts).action);
+        world.node(0);
+    }
+
+    world.chain.reward(4 * ETH);
+    let review = world.propose(&PAYOUT).unwrap();
+    let amounts = Vec::from_iter(review.recipients.iter().map(|recipient| recipient.wei));
+    assert_eq!((amounts, review.required_checks), (vec![Wei::ETH; 4], Vec::new()));
 }
 
 #[test]

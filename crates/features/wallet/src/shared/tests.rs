@@ -576,11 +576,28 @@ async fn uneven_payout_from_a_server_needs_the_members_own_check() {
     let mut app = App::confirmed().await;
     let got = app.prepare(&PAYOUT, &catch_up).await.unwrap();
     assert_eq!(got.sheet.effect, text!("shared.app.effect.catchUp", own = "0 ETH"));
-    assert_eq!(got.asks, Some(SharedQuestion::Doubt { text: text!("shared.app.catchUp") }));
+    assert_eq!(got.asks, Some(SharedQuestion::Doubt { text: text!("shared.app.uneven") }));
 
     app.answers.doubt = false;
     assert!(app.prepare(&PAYOUT, &catch_up).await.is_err());
     assert!(app.prepare(&PAYOUT, &proposing(&distribution(WALLETS, [1; 4]))).await.is_ok());
+}
+
+#[tokio::test]
+async fn every_signer_of_an_uneven_transfer_is_asked_along_with_the_servers_question() {
+    let transfers = vec![Transfer { to: address(WALLETS[3]), wei: Wei::from_eth(32) }];
+    let mut reply = proposing(&next(Action::Distribute { transfers }));
+    let sign = SharedAction::Sign { hash: reply.hash };
+    let mut app = App::confirmed().await;
+    app.answers.doubt = false;
+    assert!(app.prepare(&sign, &reply).await.is_err());
+
+    reply.asks = Some(SharedQuestion::Assignment { text: "It's theirs.".into() });
+    assert!(app.prepare(&sign, &reply).await.is_err());
+    app.answers.assignment = true;
+    let text = format!("{} It's theirs.", text!("shared.app.uneven"));
+    let question = app.prepare(&sign, &reply).await.unwrap().asks;
+    assert_eq!(question, Some(SharedQuestion::Assignment { text }));
 }
 
 #[tokio::test]
@@ -675,7 +692,20 @@ async fn signer_sees_the_assignment_of_either_deposit() {
     let got = app.prepare(&propose(SharedIntent::Deposit), &first).await.unwrap();
     assert_eq!((got.asks, got.sheet.warnings), (first.asks, first.sheet.warnings));
 
-    // The app has a question of its own here, so the server's becomes a warning.
+    // The app has a question of its own here, so it asks both.
     let got = app.prepare(&propose(SharedIntent::Deposit), &second).await.unwrap();
-    assert_eq!(got.sheet.warnings, [assigned, text]);
+    let own = text!("shared.app.firstDeposit", validator = validator().pubkey, safe = SAFE);
+    assert_eq!(got.asks, Some(SharedQuestion::Doubt { text: format!("{own} {text}") }));
+    assert_eq!(got.sheet.warnings, [assigned]);
+}
+
+#[cfg(unix)]
+#[tokio::test]
+async fn unreadable_file_of_plans_is_not_replaced() {
+    let app = App::new(view_of(&plan(WALLETS)));
+    // Even root can't read a link to itself.
+    let file = app.folder.path().join("plans.json");
+    std::os::unix::fs::symlink(&file, &file).unwrap();
+    assert!(app.confirm(SAFE, OWN).await.is_err());
+    assert!(file.is_symlink());
 }

@@ -9,7 +9,7 @@ use hearth_types::{MemberIndex, Wei};
 use rand::RngExt as _;
 
 use super::Search;
-use crate::chain::index;
+use crate::chain::{ETH, index};
 use crate::world::EXIT;
 
 impl Search {
@@ -37,8 +37,9 @@ impl Search {
 
         if self.rng.random_bool(0.3) {
             self.refund(0);
-            for member in self.honest.clone() {
-                self.take_share_with_another_tool(member);
+            let honest = self.honest.clone();
+            if honest.into_iter().all(|member| self.take_share_with_another_tool(member)) {
+                self.pay_out_while_liar_stays_behind();
             }
         }
         for dust in [1_000, 0, 0] {
@@ -61,6 +62,19 @@ impl Search {
                 }
                 self.enforce(&Request::Release { position }, 0);
             }
+        }
+    }
+
+    /// The liar pays in before each catch-up, so nodes book a part of it as a refund. The others
+    /// must still get their share of new rewards.
+    fn pay_out_while_liar_stays_behind(&mut self) {
+        self.world.chain.reward(ETH);
+        self.world.chain.finalize();
+        self.pay_out(DUST.get());
+        self.pay_out(DUST.get());
+        for &member in &self.honest {
+            let due = self.still_due(member);
+            assert!(due <= DUST.get() + self.disputable(), "{member} is still due {due}");
         }
     }
 

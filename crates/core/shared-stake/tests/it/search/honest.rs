@@ -36,7 +36,7 @@ impl Search {
                 let request = self.pick(&[all, Request::Payout { reserved }]);
                 self.propose(member, &[request]);
             }
-            6 => self.take_share_with_another_tool(member),
+            6 => _ = self.take_share_with_another_tool(member),
             _ => self.propose(member, &[Request::Deposit, refund(RefundScope::Excess), PAYOUT]),
         }
     }
@@ -65,17 +65,18 @@ impl Search {
         let _complete = node.claim(unseen.min(accounts.unknown_origin.get()));
     }
 
-    /// The honest members pay one of themselves exactly what that member is due.
+    /// The honest members pay one of themselves exactly what that member is due, and return whether
+    /// they did.
     ///
     /// The manual lists it as a limit to do this when a node lacks the history, or while the Safe
     /// holds money of unknown origin.
-    pub(super) fn take_share_with_another_tool(&mut self, member: usize) {
+    pub(super) fn take_share_with_another_tool(&mut self, member: usize) -> bool {
         if !self.has_history || self.world.chain.settled().deposited_by_safe < 32 * ETH {
-            return;
+            return false;
         }
         self.world.chain.finalize();
         if !self.world.node(member).rules().accounts().unknown_origin.is_zero() {
-            return;
+            return false;
         }
 
         let chain = &self.world.chain;
@@ -83,6 +84,7 @@ impl Search {
         amounts[member] = self.still_due(member).min(chain.head().safe.balance.get());
         let transaction = self.world.distribution(&amounts).transaction(chain.id(), &VALIDATOR);
         self.world.run_outside_by(&self.honest, &transaction);
+        true
     }
 
     /// By mistake, at any time: once more, or from an exchange that keeps a fee.
@@ -171,7 +173,7 @@ impl Search {
             RequiredCheck::Behind { .. } | RequiredCheck::CatchUp => {
                 (0..self.world.nodes.len()).all(is_due)
             }
-            RequiredCheck::LeftOut { .. } => self.honest.iter().all(is_refunded),
+            RequiredCheck::LeftOut => self.honest.iter().all(is_refunded),
         }
     }
 

@@ -87,7 +87,7 @@ async fn members_wait_for_the_one_who_has_not_paid_and_are_asked_about_money_tha
         SharedIntent::Refund { only_excess: false, assignment: Vec::new(), reserved: Vec::new() };
     let mut refund = node.explain(Propose { proposal }).await.unwrap();
     let first = node.prepare(PrepareSharedRequest { seen: None, ..refund.clone() }).await.unwrap();
-    let text = RequiredCheck::LeftOut { wei }.to_string();
+    let text = RequiredCheck::LeftOut.to_string();
     assert_eq!(first.asks, Some(SharedQuestion::Doubt { text }));
     assert_eq!(node.prepare(refund.clone()).await, Err(Rule::RequiredCheckUnconfirmed.to_string()));
 
