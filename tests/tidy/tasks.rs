@@ -35,7 +35,6 @@ const EXCEPTIONS: &[(&str, usize)] = &[
     ("features/stake/src/log_history.rs", 1),
     ("obol/setup/src/forming/dkg_task.rs", 1),
     ("programs/node/src/updates.rs", 1),
-    ("services/beacon/src/requests.rs", 1),
     ("services/monitor/src/checks/clock.rs", 1),
     ("signing/signer/src/cores.rs", 1),
     ("ssv/ssv-registry/src/follow.rs", 1),

@@ -19,11 +19,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use crate::error::Failures;
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
-use crate::retry::duty_backoff;
-
-/// A failed request ends this long before its deadline, so that its cause is known when the duty's
-/// result is reported.
-pub(crate) const REPORT_LEAD: Duration = Duration::from_millis(50);
+use crate::retry::{REPORT_LEAD, duty_backoff};
 
 /// For how long a request is retried.
 #[derive(Clone, Copy, Debug)]

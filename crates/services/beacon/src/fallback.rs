@@ -263,9 +263,9 @@ mod tests {
     use tokio::time::sleep;
 
     use super::*;
-    use crate::attempts::REPORT_LEAD;
     use crate::error::Problem;
     use crate::network::chain_spec;
+    use crate::retry::REPORT_LEAD;
     use crate::{Timeouts, WrongAnswer, wire};
 
     /// Creates `count` nodes that are marked as healthy. Nothing listens at their addresses.

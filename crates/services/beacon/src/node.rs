@@ -23,7 +23,6 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use crate::absent_routes::{AbsentRoutes, OptionalRoute, Request};
-use crate::attempts::REPORT_LEAD;
 use crate::batch::Rejection;
 use crate::block_id::BlockId;
 use crate::check;
@@ -33,6 +32,7 @@ use crate::heads::HeadEvent;
 use crate::http::{Http, NoTrustRoots, Route, Timeouts};
 use crate::old_states::OldStates;
 use crate::queue_reads::QueueReads;
+use crate::retry::REPORT_LEAD;
 use crate::shared_reads::SharedReads;
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire::{self, Block, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing};

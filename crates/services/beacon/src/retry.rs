@@ -4,6 +4,10 @@ use std::time::Duration;
 
 use hearth_types::{Backoff, ChainSpec, Jitter};
 
+/// A failed request ends this long before its deadline, so that its cause is known when the duty's
+/// result is reported.
+pub(crate) const REPORT_LEAD: Duration = Duration::from_millis(50);
+
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(12);
 const GROWTH: f64 = 1.6;
