@@ -54,7 +54,7 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
             (1..=3).all(|number| cluster.ask(number, &["alerts"]).contains(&alert))
         })
         .await;
-    let duties = cluster.ask(1, &["duties"]);
+    let duties = cluster.ask(1, &["duties", "--limit", "100"]);
     assert!(duties.contains("PAYLOAD LOST") && duties.contains("fees paid to 0x"), "{duties}");
     assert!(!cluster.log(1).contains("wrong fee recipient"), "{}", cluster.log(1));
 }

@@ -666,9 +666,29 @@ fn slot_of_block(chain: &Chain, head: Slot, id: &str) -> Option<Slot> {
     (slot <= head).then_some(slot)
 }
 
+/// Holds back a request for the head block while a validator is about to publish it, for up to half
+/// a slot. A block's root exists from the start of its slot, but its proposer is only certain
+/// later, and callers cache a block by its root.
+async fn wait_for_proposal(shared: &SharedChain, id: &str) {
+    const CHECKS_PER_SLOT: u64 = 100;
+    let is_pending = || {
+        let head = shared.own_head();
+        let chain = shared.lock();
+        slot_of_block(&chain, head, id) == Some(chain.head()) && chain.expects_proposal()
+    };
+    let slot_ms = shared.lock().spec().slot_ms();
+    for _ in 0..CHECKS_PER_SLOT / 2 {
+        if !is_pending() {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(slot_ms / CHECKS_PER_SLOT)).await;
+    }
+}
+
 /// Responds with a reduced block. Its body only has the attestations, the sync committee bits, and
 /// the withdrawals or, from Gloas on, the bid.
 async fn block(State(chain): State<SharedChain>, Path(id): Path<String>) -> Response {
+    wait_for_proposal(&chain, &id).await;
     let balances = chain.balances();
     let deposits = chain.deposits();
     let head = chain.own_head();

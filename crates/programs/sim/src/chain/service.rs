@@ -332,6 +332,15 @@ impl Chain {
         self.service.proposals.contains(&slot)
     }
 
+    /// Whether a validator is about to publish the block of the head slot: it's their turn, and the
+    /// validators published their previous block.
+    pub(crate) fn expects_proposal(&self) -> bool {
+        let every = self.service.proposes_every.unwrap_or(1).max(1);
+        self.proposer(self.head).is_some()
+            && !self.has_proposal(self.head)
+            && self.has_proposal(self.head.saturating_sub(every))
+    }
+
     // Aggregates.
 
     /// Aggregates the attestations for `data_root` that have reached a beacon node.
