@@ -129,10 +129,11 @@ async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
 
     // One operator goes offline. Both clusters continue with the other two.
     nodes.stop(&[3]);
+    let stopped_in = nodes.head();
     let offline = |view: &NodeView| {
         view.clusters.iter().all(|cluster| {
             cluster.seats.last().is_some_and(|seat| seat.state == OperatorState::Offline)
-                && cluster.strip.last().is_some_and(is_done)
+                && cluster.strip.iter().any(|duty| duty.slot > stopped_in && is_done(duty))
         })
     };
     wait_for_view(&mut window, "an offline operator in both clusters", offline).await;
