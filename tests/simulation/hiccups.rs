@@ -116,6 +116,34 @@ fn seeded_every_request_succeeds_although_its_first_attempts_fail() {
     }
 }
 
+// Shows: provisional-fork
+#[tokio::test]
+async fn heze_block_that_does_not_fit_the_draft_is_refused_and_every_other_request_succeeds() {
+    for fits in [true, false] {
+        let chain = new_chain(ForkName::Heze);
+        NOW.set(chain.spec().slot_start(SLOT));
+        let chain = if fits { chain } else { chain.with_outdated_draft() };
+        let chain = SharedChain::new(chain).with_clock(|| NOW.get());
+        let (_servers, nodes) = start(&chain, &[HiccupLayer::default()]).await;
+
+        for query in every_request(ForkName::Heze) {
+            let is_refused = !fits && matches!(query, BeaconRequest::Block { .. });
+            let is_repeated =
+                matches!(query, BeaconRequest::Announce(Announcement::Preferences(_)));
+            let slots = if is_refused || is_repeated { 4 } else { 200 };
+            let response = answer(&nodes, query.clone(), slots).await;
+
+            let failure = format!("{:?}", failure_of(&response));
+            let expected = if is_refused { "draft of the heze upgrade" } else { "None" };
+            assert!(failure.contains(expected), "{failure} for {query:?}");
+            if let Some(import) = chain.lock().import(SLOT) {
+                NOW.set(import.ends);
+            }
+        }
+        assert!(nodes.status().borrow().iter().all(|status| status.usable() && !status.refusing));
+    }
+}
+
 #[tokio::test]
 async fn beacon_node_that_refuses_everything_gets_at_most_ten_attempts_in_a_slot() {
     for fork in FORKS {

@@ -11,6 +11,7 @@ mod drills;
 mod explained;
 mod false_proposals;
 mod full_blocks;
+mod heze;
 mod hiccups;
 mod lost_history;
 mod real_clients;

@@ -8,7 +8,7 @@ use hearth_api::alerts::Severity;
 use hearth_api::deposit::{DepositCheck, DepositRequest, DepositStep};
 use hearth_api::duty::{DutyMark, Mark};
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
-use hearth_api::view::{ClusterStage, NodeView};
+use hearth_api::view::{ClusterStage, NodeView, ProvisionalFork};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_sim::requests::Constants;
@@ -69,12 +69,15 @@ async fn nodes_sign_after_a_new_fork_and_exit_after_an_unknown_one() {
 
     // An epoch has one slot.
     let epoch = Epoch::new(cluster.head().get() + NOTICE);
-    change_forks(&mut cluster.chain.lock(), |forks| forks.push(fork(ForkName::Gloas, epoch)));
-    let view = wait_for_view(&mut window, "a duty that is done after the fork", done(epoch)).await;
+    let heze = epoch.saturating_add(2);
+    let new_forks = [fork(ForkName::Gloas, epoch), fork(ForkName::Heze, heze)];
+    change_forks(&mut cluster.chain.lock(), |forks| forks.extend(new_forks));
+    let view = wait_for_view(&mut window, "a duty that is done after both forks", done(heze)).await;
+    let heze_ms = cluster.chain.lock().spec().slot_start(Slot::new(heze.get())).get();
     assert_eq!(
-        view.network.and_then(|network| network.unknown_from_ms),
-        None,
-        "no update is needed"
+        view.network.map(|network| (network.unknown_from_ms, network.provisional)),
+        Some((Some(heze_ms), Some(ProvisionalFork { ends_ms: None }))),
+        "only Heze needs an update"
     );
     for log in OPERATORS.map(|number| cluster.log(number)) {
         assert!(log.contains("restarting clusters for new fork"), "{log}");
@@ -100,7 +103,7 @@ async fn exit_after_an_unknown_fork(cluster: &mut TestCluster) {
         .set_constants(Constants { shard_committee_period: 0, ..Constants::default() });
 
     let is_after_fork = |view: &NodeView| {
-        let from_ms = view.network.as_ref().and_then(|network| network.unknown_from_ms);
+        let from_ms = view.network.as_ref().and_then(|network| network.provisional?.ends_ms);
         from_ms.is_some_and(|from_ms| from_ms <= view.at_ms)
             && view.clusters.iter().any(|cluster| cluster.stage == ClusterStage::Active)
     };

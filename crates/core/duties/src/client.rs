@@ -342,7 +342,7 @@ impl ClientWork {
     ) {
         let Some(envelope) = self.envelopes.get_mut(&slot) else { return };
         let ClientEnvelope::Awaited { summary, failed_peers } = envelope else { return };
-        if !failed_peers.contains(&from) && summary.matches(&spec.preset, &bytes) {
+        if !failed_peers.contains(&from) && summary.matches(spec, slot, &bytes) {
             *envelope = ClientEnvelope::Known(bytes.into());
         } else {
             failed_peers.insert(from);

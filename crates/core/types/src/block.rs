@@ -2,8 +2,8 @@
 //!
 //! A block is never decoded into a struct and encoded again: nodes agree on, sign and submit the
 //! bytes that the beacon node returned. The [`Shape`] tables at the end of this file describe the
-//! containers of Electra and Fulu. Those of Gloas, the fork that separates a block from its
-//! execution payload, are in `gloas.rs`.
+//! containers of Electra and Fulu. From Gloas on, a block is separate from its
+//! execution payload, and the tables are in `gloas.rs`.
 //!
 //! Source: consensus-specs, electra, fulu and gloas `beacon-chain.md`; beacon API,
 //! `produceBlockV3`, `produceBlockV4` and `publishBlockV2`.
@@ -78,7 +78,7 @@ impl BlockHeader {
 pub(crate) use gloas::ATTESTATION as GLOAS_ATTESTATION;
 pub use padding::BlockSizes;
 
-/// An unsigned block from a beacon node, for the forks from Electra to Gloas.
+/// An unsigned block from a beacon node, for the forks from Electra on.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Proposal {
     /// The fork whose rules the block follows.
@@ -146,15 +146,15 @@ impl ExecutionPayloadEnvelope {
         self.form == EnvelopeForm::WithBlobs
     }
 
-    /// Whether `bytes` are the whole envelope that this summary describes.
-    pub fn matches(&self, preset: &Preset, bytes: &[u8]) -> bool {
+    /// Whether `bytes` are the whole envelope that this summary describes, which is for `slot`.
+    pub fn matches(&self, spec: &ChainSpec, slot: Slot, bytes: &[u8]) -> bool {
+        let preset = &spec.preset;
+        let fork = spec.payload_fork_at(slot);
+        let shape = &gloas::shapes(fork).envelope;
         let root = || {
-            let payload = gloas::ENVELOPE.part(preset, bytes, "payload")?;
-            check_transaction_count(
-                ForkName::Gloas,
-                payload.part(preset, "transactions")?.bytes(),
-            )?;
-            gloas::ENVELOPE.root(preset, bytes)
+            let payload = shape.part(preset, bytes, "payload")?;
+            check_transaction_count(fork, payload.part(preset, "transactions")?.bytes())?;
+            shape.root(preset, bytes)
         };
         root() == Ok(self.root)
     }
@@ -175,25 +175,27 @@ impl SignedExecutionPayloadEnvelope {
     ///
     /// Errors: [`ShapeError`].
     pub fn read(
-        preset: &Preset,
+        spec: &ChainSpec,
         bytes: &[u8],
         with_blobs: bool,
     ) -> Result<(Slot, Root, SignatureBytes), ShapeError> {
+        // Forks only differ inside the execution requests, so any fork's shapes can find the slot.
+        let preset = &spec.preset;
+        let outline = gloas::shapes(ForkName::LATEST);
         let signed = if with_blobs {
-            gloas::SIGNED_ENVELOPE_CONTENTS
-                .part(preset, bytes, "signed_execution_payload_envelope")?
-                .bytes()
+            let contents = &outline.signed_envelope_contents;
+            contents.part(preset, bytes, "signed_execution_payload_envelope")?.bytes()
         } else {
             bytes
         };
-
-        let envelope = gloas::SIGNED_ENVELOPE.part(preset, signed, "message")?;
+        let envelope = outline.signed_envelope.part(preset, signed, "message")?;
+        let signature = outline.signed_envelope.part(preset, signed, "signature")?.array()?;
         let payload = envelope.part(preset, "payload")?;
-        check_transaction_count(ForkName::Gloas, payload.part(preset, "transactions")?.bytes())?;
-
         let slot = Slot::new(payload.part(preset, "slot_number")?.number()?);
-        let root = envelope.root(preset)?;
-        let signature = gloas::SIGNED_ENVELOPE.part(preset, signed, "signature")?.array()?;
+
+        let fork = spec.payload_fork_at(slot);
+        check_transaction_count(fork, payload.part(preset, "transactions")?.bytes())?;
+        let root = gloas::shapes(fork).envelope.root(preset, envelope.bytes())?;
         Ok((slot, root, SignatureBytes::new(signature)))
     }
 }
@@ -201,7 +203,7 @@ impl SignedExecutionPayloadEnvelope {
 impl Shape {
     /// `SignedBeaconBlock` of a fork from Electra on.
     pub fn signed_block(fork: ForkName) -> &'static Self {
-        if fork >= ForkName::Gloas { &gloas::SIGNED_BLOCK } else { &SIGNED_BLOCK }
+        if fork >= ForkName::Gloas { &gloas::shapes(fork).signed_block } else { &SIGNED_BLOCK }
     }
 
     /// `SignedBlindedBeaconBlock` of Electra and Fulu.
@@ -209,9 +211,9 @@ impl Shape {
         &SIGNED_BLINDED_BLOCK
     }
 
-    /// `SignedExecutionPayloadEnvelope`.
-    pub fn signed_envelope() -> &'static Self {
-        &gloas::SIGNED_ENVELOPE
+    /// `SignedExecutionPayloadEnvelope` of a fork from Gloas on.
+    pub fn signed_envelope(fork: ForkName) -> &'static Self {
+        &gloas::shapes(fork).signed_envelope
     }
 }
 
@@ -251,9 +253,10 @@ impl Proposal {
         let is_gloas = fork >= ForkName::Gloas;
         let blinded = form == BlockForm::Blinded;
 
-        let mut contents = &gloas::CONTENTS;
+        let shapes = gloas::shapes(fork);
+        let mut contents = &shapes.contents;
         if form == BlockForm::Short {
-            contents = &gloas::SHORT_CONTENTS;
+            contents = &shapes.short_contents;
             let is_empty =
                 |name| contents.part(preset, &bytes, name).map(|it| it.bytes().is_empty());
             if !is_gloas || !is_empty("kzg_proofs")? || !is_empty("blobs")? {
@@ -265,8 +268,8 @@ impl Proposal {
         let (shape, block) = match (is_gloas, blinded) {
             (false, false) => (&BLOCK, BLOCK_CONTENTS.part(preset, &bytes, "block")?.bytes()),
             (false, true) => (&BLINDED_BLOCK, &*bytes),
-            (true, false) => (&gloas::BLOCK, contents.part(preset, &bytes, "block")?.bytes()),
-            (true, true) => (&gloas::BLOCK, &*bytes),
+            (true, false) => (&shapes.block, contents.part(preset, &bytes, "block")?.bytes()),
+            (true, true) => (&shapes.block, &*bytes),
         };
         let part = |name| shape.part(preset, block, name);
         let body = part("body")?;
@@ -469,14 +472,15 @@ impl Proposal {
         Ok((Self::read_form(spec, fork, form, unsigned.into())?, SignatureBytes::new(*signature)))
     }
 
-    /// Like [`Self::minimal_bytes`], but for Gloas. The proposer has built the payload itself.
+    /// Like [`Self::minimal_bytes`], but from Gloas on. The proposer has built the payload itself.
     pub fn minimal_gloas(
         spec: &ChainSpec,
         header: &BlockHeader,
         fee_recipient: ExecutionAddress,
     ) -> Result<Self, ShapeError> {
-        let bytes = gloas::minimal_contents(&spec.preset, header, fee_recipient.as_bytes())?;
-        Self::read(spec, ForkName::Gloas, false, bytes.into())
+        let fork = spec.payload_fork_at(header.slot);
+        let bytes = gloas::minimal_contents(&spec.preset, fork, header, fee_recipient.as_bytes())?;
+        Self::read(spec, fork, false, bytes.into())
     }
 
     /// Encodes the smallest Electra or Fulu block with this header and fee recipient, for simulated
@@ -510,7 +514,7 @@ impl Proposal {
     }
 }
 
-/// The encoded fields of [`gloas::CONTENTS`].
+/// The encoded fields of the block contents from Gloas on.
 struct GloasParts<'a> {
     block: &'a [u8],
     envelope: &'a [u8],
@@ -748,7 +752,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::testing::{gloas_vector, spec};
+    use crate::testing::{fork_vector, gloas_vector, spec};
 
     fn header() -> BlockHeader {
         BlockHeader {
@@ -804,40 +808,77 @@ mod tests {
 
     #[test]
     fn gloas_block_and_envelope_match_lodestar() {
-        let spec = spec(ForkName::Gloas, Preset::MINIMAL);
+        assert_block_and_envelope_match_lodestar(ForkName::Gloas);
+    }
+
+    #[test]
+    fn heze_block_and_envelope_match_lodestar() {
+        assert_block_and_envelope_match_lodestar(ForkName::Heze);
+    }
+
+    fn assert_block_and_envelope_match_lodestar(fork: ForkName) {
+        let spec = spec(fork, Preset::MINIMAL);
+        let vector = |name| fork_vector(fork, name);
         let signature = SignatureBytes::new([50; 96]);
-        let contents = gloas_vector("contents");
-        let proposal =
-            Proposal::read(&spec, ForkName::Gloas, false, contents.clone().into()).unwrap();
-        assert_eq!(proposal.header.body_root.as_bytes()[..], gloas_vector("body_root"));
-        assert_eq!(proposal.header.root().as_bytes()[..], gloas_vector("block_root"));
+        let contents = vector("contents");
+        let proposal = Proposal::read(&spec, fork, false, contents.clone().into()).unwrap();
+        assert_eq!(proposal.header.body_root.as_bytes()[..], vector("body_root"));
+        assert_eq!(proposal.header.root().as_bytes()[..], vector("block_root"));
         assert_eq!(proposal.fee_recipient, ExecutionAddress::new([9; 20]));
         let payload = proposal.payload.unwrap();
-        assert_eq!(payload.root.as_bytes()[..], gloas_vector("envelope_root"));
+        assert_eq!(payload.root.as_bytes()[..], vector("envelope_root"));
         assert!(!payload.has_blobs(), "the beacon node kept the two blobs of the block");
-        assert_eq!(proposal.published(&signature), gloas_vector("signed_block"));
+        assert_eq!(proposal.published(&signature), vector("signed_block"));
         let signed = proposal.signed_payload(&signature).unwrap();
-        assert_eq!((signed.bytes, signed.with_blobs), (gloas_vector("signed_envelope"), false));
+        assert_eq!((signed.bytes, signed.with_blobs), (vector("signed_envelope"), false));
+
+        let slot = proposal.header.slot;
+        assert!(payload.matches(&spec, slot, proposal.block_and_envelope().1.unwrap()));
+        let read = SignedExecutionPayloadEnvelope::read(&spec, &vector("signed_envelope"), false);
+        assert_eq!(read, Ok((slot, payload.root, signature)));
+        let short = proposal.shortened(&spec.preset).unwrap();
+        assert_eq!(
+            Proposal::read_form(&spec, fork, BlockForm::Short, Arc::clone(&short.bytes)),
+            Ok(short)
+        );
+        let payload_root = proposal.payload_root(&spec.preset).unwrap();
+        assert_eq!(proposal.envelope_root(&spec.preset, payload_root), Ok(payload.root));
 
         let for_peers = proposal.signed(&signature);
-        let read = Proposal::read_signed(&spec, ForkName::Gloas, false, &for_peers);
+        let read = Proposal::read_signed(&spec, fork, false, &for_peers);
         assert_eq!(read, Ok((proposal.clone(), signature)));
 
         // Some beacon nodes return the block without its envelope.
         let GloasParts { block, envelope, .. } = proposal.gloas_parts().unwrap();
         assert_eq!(Proposal::with_payload(block, envelope), contents);
-        let alone = Proposal::read(&spec, ForkName::Gloas, true, block.into()).unwrap();
+        let alone = Proposal::read(&spec, fork, true, block.into()).unwrap();
         assert_eq!((alone.header, alone.payload), (proposal.header, None));
         assert!(alone.lacks_payload && !alone.is_from_builder());
-        assert_eq!(alone.published(&signature), gloas_vector("signed_block"));
+        assert_eq!(alone.published(&signature), vector("signed_block"));
+    }
+
+    /// The drafts of Heze have changed the registrations several times.
+    #[test]
+    fn block_of_another_fork_or_draft_is_refused() {
+        let spec = spec(ForkName::Heze, Preset::MINIMAL);
+        for (fork, bytes) in [
+            (ForkName::Heze, gloas_vector("contents")),
+            (ForkName::Gloas, fork_vector(ForkName::Heze, "contents")),
+            (ForkName::Heze, fork_vector(ForkName::Heze, "contents_with_shorter_registrations")),
+            (ForkName::Heze, fork_vector(ForkName::Heze, "contents_with_split_registrations")),
+        ] {
+            assert!(Proposal::read(&spec, fork, false, bytes.into()).is_err());
+        }
     }
 
     #[test]
     fn envelope_that_the_chain_would_refuse_is_rejected() {
         let spec = spec(ForkName::Gloas, Preset::MINIMAL);
         let contents = gloas_vector("contents");
-        let envelope =
-            gloas::CONTENTS.part(&spec.preset, &contents, "execution_payload_envelope").unwrap();
+        let envelope = gloas::shapes(ForkName::Gloas)
+            .contents
+            .part(&spec.preset, &contents, "execution_payload_envelope")
+            .unwrap();
         for path in [
             &["beacon_block_root"][..],
             &["parent_beacon_block_root"],
@@ -923,8 +964,10 @@ mod tests {
             let spec = spec(ForkName::Electra, Preset::MAINNET);
             let _ = Proposal::read(&spec, ForkName::Fulu, blinded, bytes.clone().into());
             let _ = Proposal::read_signed(&spec, ForkName::Fulu, blinded, &bytes);
-            let _ = Proposal::read(&spec, ForkName::Gloas, blinded, bytes.clone().into());
-            let _ = Proposal::read_signed(&spec, ForkName::Gloas, blinded, &bytes);
+            for fork in [ForkName::Gloas, ForkName::Heze] {
+                let _ = Proposal::read(&spec, fork, blinded, bytes.clone().into());
+                let _ = Proposal::read_signed(&spec, fork, blinded, &bytes);
+            }
         }
 
         #[test]

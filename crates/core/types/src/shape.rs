@@ -39,6 +39,9 @@ pub enum Shape {
     /// and EIP-7495), in which each value keeps its place in the tree as more are added. The inner
     /// shape's limit is still enforced, but doesn't affect the hash.
     Progressive(&'static Shape),
+    /// A field that a fork has removed from a progressive container. It has no bytes, but keeps its
+    /// place in the tree.
+    Gap,
 }
 
 /// Length that is the same on all chains, or that depends on the chain's preset.
@@ -141,7 +144,7 @@ impl Shape {
     pub fn minimal_bytes(&'static self, preset: &Preset) -> Vec<u8> {
         match self {
             Self::Number(length) | Self::Bytes(length) => vec![0; *length],
-            Self::ByteList(_) | Self::List(..) => Vec::new(),
+            Self::ByteList(_) | Self::List(..) | Self::Gap => Vec::new(),
             Self::Bits(size) => vec![0; bytes_for_bits(size.get(preset))],
             // An empty bitlist still has the bit that marks its end.
             Self::BitList(_) => vec![1],
@@ -159,6 +162,7 @@ impl Shape {
     fn fixed_length(&self, preset: &Preset) -> Option<usize> {
         match self {
             Self::Number(length) | Self::Bytes(length) => Some(*length),
+            Self::Gap => Some(0),
             Self::Bits(size) => Some(bytes_for_bits(size.get(preset))),
             Self::Vector(inner, count) => Some(inner.fixed_length(preset)? * count),
             Self::ByteList(_) | Self::BitList(_) | Self::List(..) => None,
@@ -184,7 +188,7 @@ impl Shape {
         let root =
             inner.merkleize(preset, bytes, what, |leaves, _| merkleize_progressive(leaves))?;
         Ok(match inner {
-            Self::Container(fields) => hash_pair(&root, &active_fields(fields.len())),
+            Self::Container(fields) => hash_pair(&root, &active_fields(fields)),
             _ => root,
         })
     }
@@ -205,6 +209,7 @@ impl Shape {
 
         Ok(match self {
             Self::Number(_) | Self::Bytes(_) => merkle_root(bytes, 0),
+            Self::Gap => Hash256::ZERO,
             Self::ByteList(most) => {
                 let length = bytes.len();
                 if length as u64 > *most {
@@ -472,12 +477,14 @@ fn hash_pair(left: &Hash256, right: &Hash256) -> Hash256 {
     merkle_root(&[left.as_slice(), right.as_slice()].concat(), 2)
 }
 
-/// The `active_fields` bitvector of EIP-7495, for a container in which all `fields` are present.
-fn active_fields(fields: usize) -> Hash256 {
+/// The `active_fields` bitvector of EIP-7495, with a bit for each field that isn't a gap.
+fn active_fields(fields: &[(&str, &Shape)]) -> Hash256 {
     let mut bits = [0; CHUNK_BYTES as usize];
-    for field in 0..fields {
-        if let Some(byte) = bits.get_mut(field / 8) {
-            *byte |= 1 << (field % 8);
+    for (position, (_, shape)) in fields.iter().enumerate() {
+        if !matches!(shape, Shape::Gap)
+            && let Some(byte) = bits.get_mut(position / 8)
+        {
+            *byte |= 1 << (position % 8);
         }
     }
     Hash256::from(bits)

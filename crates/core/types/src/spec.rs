@@ -27,11 +27,13 @@ pub enum ForkName {
     Fulu,
     /// Payloads separate from blocks.
     Gloas,
+    /// Blocks lose two fields and gain registrations of post-quantum keys. Provisional.
+    Heze,
 }
 
 impl ForkName {
     /// Forks that this version can sign for, oldest first.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Phase0,
         Self::Altair,
         Self::Bellatrix,
@@ -40,10 +42,22 @@ impl ForkName {
         Self::Electra,
         Self::Fulu,
         Self::Gloas,
+        Self::Heze,
     ];
 
-    /// The newest of them.
+    /// The newest fork that this version supports. Later ones are provisional.
     pub const LATEST: Self = Self::Gloas;
+
+    /// Whether this version only knows a draft of the fork. It then carries on with its duties, but
+    /// doesn't count as ready for the fork (ADR 63).
+    pub fn is_provisional(self) -> bool {
+        self > Self::LATEST
+    }
+
+    /// The fork with this name in the beacon API, in any letter case.
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|fork| fork.as_str().eq_ignore_ascii_case(name))
+    }
 
     /// Name in the beacon API (`Eth-Consensus-Version`).
     pub const fn as_str(self) -> &'static str {
@@ -56,10 +70,12 @@ impl ForkName {
             Self::Electra => "electra",
             Self::Fulu => "fulu",
             Self::Gloas => "gloas",
+            Self::Heze => "heze",
         }
     }
 
-    /// The fork's number in Obol's peer-to-peer messages, counting from 0 for phase0.
+    /// The fork's number in Obol's peer-to-peer messages, counting from 0 for phase0. SSV counts
+    /// from 1. For Heze this is a guess, because neither protocol has published its number.
     pub const fn number(self) -> u64 {
         self as u64
     }
@@ -103,8 +119,8 @@ pub enum InvalidSpec {
     OutOfRange(&'static str),
 }
 
-/// The first epoch of each fork, and the *horizon*: the first epoch of a fork that this version of
-/// Hearth doesn't support. No fork version is known from there on, so duties can't be signed.
+/// The first epoch of each fork, and the *horizon*: the first epoch of a fork that has no name in this
+/// version of Hearth. No fork version is known from there on, so duties can't be signed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ForkSchedule {
     forks: Vec<ScheduledFork>,
@@ -112,7 +128,7 @@ pub struct ForkSchedule {
 }
 
 impl ForkSchedule {
-    /// Takes the supported forks in chain order. `horizon` is the first epoch of an unsupported
+    /// Takes the named forks in chain order. `horizon` is the first epoch of an unknown
     /// fork, or [`Epoch::FAR_FUTURE`] if none is announced.
     pub fn new(forks: Vec<ScheduledFork>, horizon: Epoch) -> Result<Self, InvalidSpec> {
         if forks.first().is_none_or(|first| first.epoch != Epoch::new(0)) {
@@ -136,9 +152,24 @@ impl ForkSchedule {
         self.forks.iter().rev().find(|fork| fork.epoch <= epoch).copied().ok_or(beyond)
     }
 
-    /// First epoch of a fork that this version does not support.
+    /// First epoch of a fork that this version doesn't know. Nothing is signed from then on.
     pub const fn horizon(&self) -> Epoch {
         self.horizon
+    }
+
+    /// First epoch of a provisional fork, or [`Epoch::FAR_FUTURE`] if none begins before the
+    /// horizon.
+    pub fn provisional_from(&self) -> Epoch {
+        let first = self.forks.iter().find(|fork| fork.name.is_provisional());
+        first
+            .map(|fork| fork.epoch)
+            .filter(|from| *from < self.horizon)
+            .unwrap_or(Epoch::FAR_FUTURE)
+    }
+
+    /// First epoch of a fork that this version doesn't support, whether provisional or unknown.
+    pub fn unsupported_from(&self) -> Epoch {
+        self.provisional_from().min(self.horizon)
     }
 
     /// The scheduled forks, oldest first.
@@ -366,14 +397,25 @@ impl ChainSpec {
         }
     }
 
-    /// Whether payloads are separate from blocks in `slot`.
+    /// The fork in effect in `slot`.
+    pub fn fork_at(&self, slot: Slot) -> Result<ForkName, UnknownFork> {
+        Ok(self.forks.at(self.epoch_of(slot))?.name)
+    }
+
+    /// The fork whose format applies to an object of `slot` that only exists from Gloas on, such as
+    /// an envelope. In a slot that has no such objects, it's Gloas.
+    pub fn payload_fork_at(&self, slot: Slot) -> ForkName {
+        self.fork_at(slot).map_or(ForkName::Gloas, |fork| fork.max(ForkName::Gloas))
+    }
+
+    /// Whether payloads are separate from blocks in `slot`, as they are from Gloas on.
     pub fn is_gloas(&self, slot: Slot) -> bool {
-        self.forks.at(self.epoch_of(slot)).is_ok_and(|fork| fork.name >= ForkName::Gloas)
+        self.fork_at(slot).is_ok_and(|fork| fork >= ForkName::Gloas)
     }
 
     /// Whether `fork` is in effect in `slot`.
     pub fn is_of(&self, fork: ForkName, slot: Slot) -> bool {
-        self.forks.at(self.epoch_of(slot)).is_ok_and(|scheduled| scheduled.name == fork)
+        self.fork_at(slot) == Ok(fork)
     }
 
     /// Whether `index` is a valid `AttestationData::index` in `slot`. Before Gloas it must be 0,
@@ -489,6 +531,25 @@ mod tests {
                 expected,
                 "epoch {epoch}"
             );
+        }
+    }
+
+    #[test]
+    fn provisional_fork_has_duties_but_is_not_supported() {
+        const NEVER: u64 = u64::MAX;
+        for (horizon, provisional, unsupported, at_heze) in [
+            (NEVER, 7, 7, Some(ForkName::Heze)),
+            (9, 7, 7, Some(ForkName::Heze)),
+            (7, NEVER, 7, None),
+            (5, NEVER, 5, None),
+        ] {
+            let forks = vec![fork(ForkName::Gloas, 0), fork(ForkName::Heze, 7)];
+            let schedule = ForkSchedule::new(forks, Epoch::new(horizon)).unwrap();
+            assert_eq!(
+                (schedule.provisional_from().get(), schedule.unsupported_from().get()),
+                (provisional, unsupported)
+            );
+            assert_eq!(schedule.at(Epoch::new(7)).ok().map(|fork| fork.name), at_heze);
         }
     }
 

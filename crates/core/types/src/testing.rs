@@ -15,13 +15,24 @@ pub(crate) fn spec(name: ForkName, preset: Preset) -> ChainSpec {
 /// Gloas object or root, as encoded by Lodestar's types. Made by
 /// `tests/external/devnet/gloas-vectors.mjs`.
 pub(crate) fn gloas_vector(name: &str) -> Vec<u8> {
-    let text = gloas_json(name).as_str().unwrap().trim_start_matches("0x").to_owned();
-    hex::decode(text).unwrap()
+    fork_vector(ForkName::Gloas, name)
 }
 
 /// The same in JSON.
 pub(crate) fn gloas_json(name: &str) -> serde_json::Value {
-    let all: serde_json::Value =
-        serde_json::from_str(include_str!("../tests/vectors/gloas.json")).unwrap();
+    fork_json(ForkName::Gloas, name)
+}
+
+/// Like [`gloas_vector`], also for Heze. Those are made by `heze-vectors.mjs`.
+pub(crate) fn fork_vector(fork: ForkName, name: &str) -> Vec<u8> {
+    hex::decode(fork_json(fork, name).as_str().unwrap().trim_start_matches("0x")).unwrap()
+}
+
+fn fork_json(fork: ForkName, name: &str) -> serde_json::Value {
+    let text = match fork {
+        ForkName::Heze => include_str!("../tests/vectors/heze.json"),
+        _ => include_str!("../tests/vectors/gloas.json"),
+    };
+    let all: serde_json::Value = serde_json::from_str(text).unwrap();
     all.get(name).unwrap().clone()
 }

@@ -5,7 +5,7 @@
 //! `get_consolidation_churn_limit`.
 
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS};
-use hearth_beacon::{Config, unknown_forks};
+use hearth_beacon::{Config, unsupported_forks};
 use hearth_types::{Epoch, ExecutionAddress, ForkVersion, Network};
 
 /// One ether in Gwei, the unit of all balances in this crate.
@@ -35,7 +35,7 @@ pub(crate) struct ChainLimits {
     pub(crate) max_withdrawals: usize,
     /// The capacity of the consolidation queue.
     pub(crate) max_consolidations: usize,
-    /// Forks that this version doesn't know, earliest first.
+    /// Forks that this version doesn't support, earliest first.
     pub(crate) unknown_forks: Vec<Epoch>,
     churn: Churn,
 }
@@ -94,7 +94,7 @@ impl ChainLimits {
             payout_delay: number("MIN_VALIDATOR_WITHDRAWABILITY_DELAY", 256)?,
             max_withdrawals: count("PENDING_PARTIAL_WITHDRAWALS_LIMIT", 1 << 27)?,
             max_consolidations: count("PENDING_CONSOLIDATIONS_LIMIT", 1 << 18)?,
-            unknown_forks: unknown_forks(config).ok()?,
+            unknown_forks: unsupported_forks(config).ok()?,
             churn: Churn {
                 min_per_epoch: number("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * ETH)?,
                 quotient: number("CHURN_LIMIT_QUOTIENT", 1 << 16)?,

@@ -133,12 +133,14 @@ pub(crate) struct Arguments {
 enum Fork {
     Fulu,
     Gloas,
+    Heze,
 }
 
 impl Arguments {
     const fn fork(&self) -> ForkName {
         match self.fork {
             Some(Fork::Fulu) => ForkName::Fulu,
+            Some(Fork::Heze) => ForkName::Heze,
             // An earlier release may not support Gloas.
             None if !self.program.is_empty() => ForkName::Fulu,
             Some(Fork::Gloas) | None => ForkName::Gloas,
@@ -348,6 +350,7 @@ mod tests {
     fn fork_defaults_to_gloas_unless_an_operator_runs_another_binary() {
         for (line, expected) in [
             ("demo", ForkName::Gloas),
+            ("demo --fork heze", ForkName::Heze),
             ("demo --fork fulu", ForkName::Fulu),
             ("demo --program 1=old", ForkName::Fulu),
             ("demo --program 1=old --fork gloas", ForkName::Gloas),

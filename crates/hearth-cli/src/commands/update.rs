@@ -363,6 +363,7 @@ mod tests {
             state: UpdateState::Available,
             release: Some(ReleaseView {
                 has_next_fork: false,
+                has_fork_after_next: false,
                 version: "0.2.0".into(),
                 notes: vec!["Blocks arrive earlier.".into()],
                 security: true,

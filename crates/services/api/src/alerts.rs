@@ -74,8 +74,19 @@ pub const MAX_CAUSE_BYTES: usize = 200;
 
 /// The JSON fields of [`AlertKind`] that say what an alert is about, such as which operator or
 /// beacon node. Unlike counts and measurements, they don't change while the alert lasts.
-pub(crate) const ALERT_SUBJECT: [&str; 10] =
-    ["code", "seat", "url", "channel", "folder", "at", "from", "owner", "operators", "operator"];
+pub(crate) const ALERT_SUBJECT: [&str; 11] = [
+    "code",
+    "seat",
+    "url",
+    "channel",
+    "folder",
+    "at",
+    "from",
+    "owner",
+    "operators",
+    "operator",
+    "provisional",
+];
 
 /// Stores the cause of an alert that has ended. The first three fields identify the alert.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -433,6 +444,9 @@ pub enum AlertKind {
         /// Whether the node knows the publisher's newest release.
         #[serde(default)]
         checked: bool,
+        /// Whether this version knows a draft of the upgrade, so that only blocks are at risk.
+        #[serde(default)]
+        provisional: bool,
     },
     /// Some operators run clients that won't work with this node once Gloas activates.
     OperatorsNotReady {
@@ -693,8 +707,11 @@ impl AlertKind {
     /// cluster. The string stays the same while the alert lasts.
     pub fn subject(&self, cluster: Option<ClusterId>) -> String {
         let kind = serde_json::to_value(self).unwrap_or_default();
-        let about =
-            ALERT_SUBJECT.map(|field| kind.get(field).map(ToString::to_string).unwrap_or_default());
+        let mut about = Vec::from_iter(
+            ALERT_SUBJECT.map(|field| kind.get(field).map(ToString::to_string).unwrap_or_default()),
+        );
+        // Stored alerts are identified by this string, so a later field only counts where it's set.
+        about.pop_if(|provisional| provisional != "true");
         let cluster = cluster.map(|cluster| cluster.to_string()).unwrap_or_default();
         format!("{}/{cluster}", about.join("/"))
     }
@@ -725,5 +742,24 @@ impl Alert {
         self.resolved_ms.or(self.recovering_since_ms).is_none()
             && !self.is_resting()
             && self.severity > Severity::Info
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn subject_is_the_one_that_earlier_versions_stored() {
+        let fork = |provisional| AlertKind::NewRules {
+            days: 1,
+            from_ms: 1,
+            release: None,
+            checked: false,
+            provisional,
+        };
+        assert_eq!(AlertKind::OtherChain.subject(None), r#""other_chain"//////////"#);
+        assert_eq!(fork(false).subject(None), r#""new_rules"//////////"#);
+        assert_ne!(fork(true).subject(None), fork(false).subject(None));
     }
 }

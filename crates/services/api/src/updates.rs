@@ -82,6 +82,9 @@ pub struct ReleaseView {
     /// Whether it supports a network upgrade that this version does not.
     #[serde(default)]
     pub has_next_fork: bool,
+    /// Whether it also supports the upgrade after that one.
+    #[serde(default)]
+    pub has_fork_after_next: bool,
     /// How it is installed.
     pub installation: Installation,
     /// Web page of an unsigned release. The node knows only its version, and doesn't install it.

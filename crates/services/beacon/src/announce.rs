@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hearth_duties::{Announcement, BeaconFailure};
+use hearth_types::ChainSpec;
 use tokio::time::{Instant, sleep};
 
 use crate::absent_routes::OptionalRoute;
@@ -45,7 +46,8 @@ impl BeaconNodes {
             _ => None,
         };
         let attempt = |index, node| {
-            self.send_in_background(index, epoch, announce_to(node, announcement.clone(), is_gloas))
+            let request = announce_to(node, announcement.clone(), self.spec.clone(), is_gloas);
+            self.send_in_background(index, epoch, request)
         };
         let mut attempts = Attempts::new(self, limits, attempt);
         attempts.start(0..self.nodes.len());
@@ -61,6 +63,7 @@ impl BeaconNodes {
 async fn announce_to(
     node: Arc<BeaconNode>,
     announcement: Announcement,
+    spec: ChainSpec,
     is_gloas: bool,
 ) -> Result<(), BeaconError> {
     match &announcement {
@@ -74,8 +77,16 @@ async fn announce_to(
             node.if_present(route, Box::pin(node.prepare_proposers(paid))).await.map(|_| ())
         }
         Announcement::FeeRecipients(paid) => node.prepare_proposers(paid).await,
-        Announcement::Preferences(signed) => node.announce_preferences(signed).await,
-        Announcement::Builders(builders) => node.submit_builder_preferences(builders).await,
+        Announcement::Preferences(signed) => {
+            let fork = spec.payload_fork_at(signed.message.proposal_slot);
+            node.announce_preferences(fork, signed).await
+        }
+        Announcement::Builders(builders) => {
+            // They're all for the same proposal.
+            let slot = builders.first().map(|builder| builder.auth.message.slot);
+            let fork = spec.payload_fork_at(slot.unwrap_or_default());
+            node.submit_builder_preferences(fork, builders).await
+        }
         Announcement::Registrations(registrations) => node.register_proposers(registrations).await,
     }
 }

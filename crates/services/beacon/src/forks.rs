@@ -1,6 +1,6 @@
 //! Detects when the beacon nodes schedule, move or withdraw a fork while Hearth is running. No I/O.
 //!
-//! A schedule's *horizon* is the first epoch of a fork that this version of Hearth doesn't support.
+//! A schedule's *horizon* is the first epoch of a fork that this version of Hearth doesn't know.
 
 use hearth_types::{Epoch, ForkName, ForkSchedule, ScheduledFork};
 
@@ -29,15 +29,20 @@ pub fn fork_change(ours: &ForkSchedule, statuses: &[NodeStatus], now: Epoch) -> 
     let usable = statuses.iter().filter(|status| status.usable());
     let announced: Vec<&ForkSchedule> = usable.filter_map(|status| status.forks.as_ref()).collect();
     let begun = |name| find_fork(ours, name).filter(|own| own.epoch <= now);
-    let forks = ForkName::ALL
+    let forks: Vec<ScheduledFork> = ForkName::ALL
         .into_iter()
-        .filter_map(|name| begun(name).or_else(|| most_common(&announced, name)));
+        .filter_map(|name| begun(name).or_else(|| most_common(&announced, name)))
+        .collect();
 
-    // Use the earliest horizon. Once ours has been reached, it can't move to a later epoch.
+    // Use the earliest horizon. Once ours has been reached, it can't move to a later epoch. But if
+    // it comes from the cache of an older version, that fork may have a name now.
     let horizon = announced.iter().map(|schedule| schedule.horizon()).min()?;
-    let horizon = if ours.horizon() <= now { horizon.min(ours.horizon()) } else { horizon };
+    let is_named_now =
+        forks.iter().any(|fork| fork.epoch == ours.horizon() && !ours.forks().contains(fork));
+    let is_binding = ours.horizon() <= now && !is_named_now;
+    let horizon = if is_binding { horizon.min(ours.horizon()) } else { horizon };
 
-    let forks = ForkSchedule::new(forks.collect(), horizon).ok()?;
+    let forks = ForkSchedule::new(forks, horizon).ok()?;
     let from = first_difference(ours, &forks);
     (from != Epoch::FAR_FUTURE).then_some(ForkChange { forks, from })
 }
@@ -140,6 +145,12 @@ mod tests {
                 Some((unknown(200), 100)),
             ),
             ("an unknown one has begun", unknown(50), vec![node(none)], None),
+            (
+                "an update has given it a name",
+                unknown(40),
+                vec![node(gloas(40))],
+                Some((gloas(40), 40)),
+            ),
         ] {
             let change = fork_change(&schedule(ours), &nodes, NOW);
             let expected = expected.map(|(epochs, from)| ForkChange {

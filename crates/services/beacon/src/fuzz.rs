@@ -159,7 +159,7 @@ fn about_blocks(
     for fork in [hearth_types::ForkName::Fulu, hearth_types::ForkName::Gloas] {
         errors.note(ssz::block(&spec.preset, fork, body));
     }
-    errors.note(ssz::envelope(&spec.preset, body));
+    errors.note(ssz::envelope(&spec.preset, hearth_types::ForkName::Gloas, body));
     errors.data::<RootData>(body);
     errors.data::<published_payload::EnvelopeData>(body);
     if let Some(header) = errors.data::<HeaderData>(body) {

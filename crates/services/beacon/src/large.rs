@@ -107,10 +107,9 @@ impl LargeRequest<'_> {
             return None;
         }
 
-        let name = header(CONSENSUS_VERSION)?;
-        let fork =
-            ForkName::ALL.into_iter().find(|fork| fork.as_str().eq_ignore_ascii_case(name))?;
-        (fork >= ForkName::Electra).then_some(Format::Ssz(fork))
+        // SSZ doesn't name its fields, so a draft that is out of date could read the wrong ones.
+        let fork = ForkName::from_name(header(CONSENSUS_VERSION)?)?;
+        (fork >= ForkName::Electra && !fork.is_provisional()).then_some(Format::Ssz(fork))
     }
 }
 

@@ -118,7 +118,7 @@ pub use inclusion::{CommitteePositions, NotCounted, last_block_for};
 pub use log_scanner::{
     LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder,
 };
-pub use network::{Difference, unknown_forks};
+pub use network::{Difference, unsupported_forks};
 pub use node::BeaconNode;
 pub use nodes::{BeaconNodes, ChainEvent, Proposals};
 pub use old_states::RECENT_EPOCHS;

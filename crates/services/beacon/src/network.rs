@@ -2,7 +2,7 @@
 //! whether two nodes are on the same chain. No I/O.
 //!
 //! A fork schedule's *horizon* is the first epoch of a fork that this version of Hearth doesn't
-//! support.
+//! know.
 
 use hearth_types::{
     ChainSpec, Deadlines, Epoch, ForkName, ForkSchedule, GloasDeadlines, InvalidSpec, Preset, Root,
@@ -56,7 +56,8 @@ pub(crate) fn chain_spec(
     }
 
     let unnamed = first_unnamed_fork_epoch(&forks, schedule.unwrap_or_default())?;
-    let horizon = unknown_forks(config)?.into_iter().fold(unnamed, Epoch::min);
+    let horizon =
+        epochs_of_forks(config, |fork| fork.is_none())?.into_iter().fold(unnamed, Epoch::min);
 
     let genesis_ms =
         genesis.genesis_time_s.checked_mul(1_000).ok_or(SpecProblem::OutOfRange("genesis time"))?;
@@ -200,13 +201,22 @@ fn known_forks(config: &Config) -> Result<Vec<ScheduledFork>, SpecProblem> {
     Ok(forks)
 }
 
-/// Returns the epochs of the forks in `config/spec` whose names this version doesn't know, earliest
-/// first.
-pub fn unknown_forks(config: &Config) -> Result<Vec<Epoch>, SpecProblem> {
+/// Returns the epochs of the forks in `config/spec` that this version doesn't support, earliest
+/// first. They're either provisional or unknown.
+pub fn unsupported_forks(config: &Config) -> Result<Vec<Epoch>, SpecProblem> {
+    epochs_of_forks(config, |fork| fork.is_none_or(ForkName::is_provisional))
+}
+
+/// Returns the epochs of the forks in `config/spec` that are `wanted`, earliest first. An unknown
+/// fork has no name.
+fn epochs_of_forks(
+    config: &Config,
+    wanted: fn(Option<ForkName>) -> bool,
+) -> Result<Vec<Epoch>, SpecProblem> {
     let mut epochs = Vec::new();
     for key in config.keys() {
         let Some(name) = key.strip_suffix("_FORK_EPOCH") else { continue };
-        if ForkName::ALL.iter().all(|known| !known.as_str().eq_ignore_ascii_case(name)) {
+        if wanted(ForkName::from_name(name)) {
             epochs.push(required(config, key)?);
         }
     }
@@ -441,17 +451,33 @@ mod tests {
     fn schedule_ends_at_the_first_unknown_fork() {
         for (name, changes, expected) in [
             ("none scheduled", vec![], Epoch::FAR_FUTURE),
-            ("the next fork", vec![("HEZE_FORK_EPOCH", Some(json!("9")))], Epoch::new(9)),
+            ("the next fork", vec![("IZAR_FORK_EPOCH", Some(json!("9")))], Epoch::new(9)),
             (
                 "the earlier of two",
-                vec![("X_FORK_EPOCH", Some(json!("7"))), ("HEZE_FORK_EPOCH", Some(json!("9")))],
+                vec![("X_FORK_EPOCH", Some(json!("7"))), ("IZAR_FORK_EPOCH", Some(json!("9")))],
                 Epoch::new(7),
             ),
-            ("already there", vec![("HEZE_FORK_EPOCH", Some(json!("0")))], Epoch::new(0)),
+            ("already there", vec![("IZAR_FORK_EPOCH", Some(json!("0")))], Epoch::new(0)),
             ("a name of its own", vec![("X_Y_FORK_EPOCH", Some(json!("3")))], Epoch::new(3)),
         ] {
             assert_eq!(chain(&changes).unwrap().forks.horizon(), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn heze_has_duties_but_stays_among_the_unsupported_forks() {
+        let changes = [
+            ("HEZE_FORK_EPOCH", Some(json!("9"))),
+            ("HEZE_FORK_VERSION", Some(json!("0x08000042"))),
+            ("IZAR_FORK_EPOCH", Some(json!("12"))),
+        ];
+        let forks = chain(&changes).unwrap().forks;
+        let heze = forks.at(Epoch::new(11)).unwrap();
+        assert_eq!((heze.name, heze.version.to_string()), (ForkName::Heze, "0x08000042".into()));
+        assert_eq!([forks.unsupported_from(), forks.horizon()], [9, 12].map(Epoch::new));
+
+        let unsupported = unsupported_forks(&with(&changes)).unwrap();
+        assert_eq!(unsupported[..2], [9, 12].map(Epoch::new));
     }
 
     #[test]
@@ -541,17 +567,17 @@ mod tests {
 
     #[test]
     fn nodes_agree_up_to_the_first_fork_that_only_one_knows() {
-        let heze = |epoch: &str| vec![("HEZE_FORK_EPOCH", Some(json!(epoch)))];
+        let izar = |epoch: &str| vec![("IZAR_FORK_EPOCH", Some(json!(epoch)))];
         let gloas = |epoch: &str| vec![("GLOAS_FORK_EPOCH", Some(json!(epoch)))];
         let reached = Epoch::new(6);
         let no_fulu = vec![("FULU_FORK_EPOCH", None)];
         for (name, ours, theirs, expected) in [
             ("equal", vec![], vec![], Some(Epoch::FAR_FUTURE)),
-            ("both expect heze", heze("9"), heze("9"), Some(Epoch::FAR_FUTURE)),
-            ("one expects heze", vec![], heze("9"), Some(Epoch::new(9))),
-            ("at different epochs", heze("7"), heze("9"), Some(Epoch::new(7))),
+            ("both expect izar", izar("9"), izar("9"), Some(Epoch::FAR_FUTURE)),
+            ("one expects izar", vec![], izar("9"), Some(Epoch::new(9))),
+            ("at different epochs", izar("7"), izar("9"), Some(Epoch::new(7))),
             ("one does not know fulu", no_fulu.clone(), vec![], Some(Epoch::new(4))),
-            ("nor heze", no_fulu, heze("3"), Some(Epoch::new(3))),
+            ("nor izar", no_fulu, izar("3"), Some(Epoch::new(3))),
             ("fulu at another epoch", vec![], vec![("FULU_FORK_EPOCH", Some(json!("5")))], None),
             (
                 "fulu of another version",

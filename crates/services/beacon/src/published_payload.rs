@@ -62,7 +62,7 @@ impl BeaconNode {
         let path = format!("/eth/v1/beacon/execution_payload_envelopes/{slot}");
         let time = TimeLimit::fixed(TIMEOUT);
         let request = LargeRequest { route: ENVELOPE, path: &path, time, is_list: false };
-        let from_ssz = move |_: ForkName, body: &[u8]| ssz::envelope(&preset, body).ok();
+        let from_ssz = move |fork: ForkName, body: &[u8]| ssz::envelope(&preset, fork, body).ok();
 
         let payload = self.get_large(request, from_ssz, from_json).await?;
         if payload.block_hash != asked {

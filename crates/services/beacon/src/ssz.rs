@@ -107,9 +107,13 @@ pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<Blo
 }
 
 /// Decodes the payload in a signed envelope.
-pub(crate) fn envelope(preset: &Preset, bytes: &[u8]) -> Result<PublishedPayload, ShapeError> {
+pub(crate) fn envelope(
+    preset: &Preset,
+    fork: ForkName,
+    bytes: &[u8],
+) -> Result<PublishedPayload, ShapeError> {
     let payload =
-        Shape::signed_envelope().part(preset, bytes, "message")?.part(preset, "payload")?;
+        Shape::signed_envelope(fork).part(preset, bytes, "message")?.part(preset, "payload")?;
     Ok(PublishedPayload {
         block_hash: root(preset, payload, "block_hash")?,
         fee_recipient: fee_recipient(preset, payload)?,
@@ -195,9 +199,13 @@ mod tests {
             fee_recipient,
         });
         assert_eq!(block(PRESET, ForkName::Gloas, &bytes).unwrap().payload, Some(bid));
-        assert!(envelope(PRESET, &bytes).is_err());
+        assert!(envelope(PRESET, ForkName::Gloas, &bytes).is_err());
         assert_eq!(
-            envelope(PRESET, &Shape::signed_envelope().minimal_bytes(PRESET)),
+            envelope(
+                PRESET,
+                ForkName::Gloas,
+                &Shape::signed_envelope(ForkName::Gloas).minimal_bytes(PRESET)
+            ),
             Ok(PublishedPayload { block_hash: zero, fee_recipient, withdrawals: Vec::new() })
         );
     }

@@ -81,13 +81,13 @@ impl BeaconNodes {
             }
             SignedDuty::PayloadAttestations(all) => {
                 let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
-                    node.submit_payload_votes(&batch).await
+                    node.submit_payload_votes(fork, &batch).await
                 };
                 self.submit_until(submission, all, submit).await
             }
             SignedDuty::Preferences(signed) => {
                 let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
-                    node.submit_preferences(&batch).await
+                    node.submit_preferences(fork, &batch).await
                 };
                 self.submit_until(submission, vec![signed], submit).await
             }

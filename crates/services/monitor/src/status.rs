@@ -643,7 +643,7 @@ impl StatusTask {
                 // Without a usable beacon node, its last report still applies.
                 let is_reported = statuses.iter().any(NodeStatus::usable);
                 if is_reported || network.unknown_from_ms.is_none() {
-                    network.unknown_from_ms = unsupported_fork_start(spec, &statuses);
+                    show_unsupported_forks(network, spec, &statuses);
                 }
             }
         }
@@ -748,15 +748,20 @@ async fn beacons_changed(followed: Option<&mut FollowedChain>, view: &NodeView) 
     }
 }
 
-/// Time of the first fork that this version does not support, if a beacon node announces one.
-fn unsupported_fork_start(spec: &ChainSpec, statuses: &[NodeStatus]) -> Option<u64> {
-    let announced =
-        statuses.iter().filter(|status| status.usable()).map(|status| status.unknown_from);
-    let first = announced.chain([spec.forks.horizon()]).min()?;
-    if first == Epoch::FAR_FUTURE {
-        return None;
-    }
-    Some(spec.slot_start(spec.first_slot(first)).get())
+/// Enters the forks that this version doesn't support. Where beacon nodes differ, the earliest date
+/// counts.
+fn show_unsupported_forks(network: &mut NetworkView, spec: &ChainSpec, statuses: &[NodeStatus]) {
+    let usable = || statuses.iter().filter(|status| status.usable());
+    let horizon = usable().map(|status| status.unknown_from).fold(spec.forks.horizon(), Epoch::min);
+    let provisional = usable()
+        .filter_map(|status| Some(status.forks.as_ref()?.provisional_from()))
+        .fold(spec.forks.provisional_from(), Epoch::min);
+
+    let start_ms =
+        |epoch| (epoch != Epoch::FAR_FUTURE).then(|| spec.slot_start(spec.first_slot(epoch)).get());
+    network.unknown_from_ms = start_ms(provisional.min(horizon));
+    network.provisional = (provisional < horizon)
+        .then(|| hearth_api::view::ProvisionalFork { ends_ms: start_ms(horizon) });
 }
 
 /// Start of Gloas, if it is scheduled.
@@ -782,6 +787,7 @@ pub fn network_view(spec: &ChainSpec) -> NetworkView {
         slots_per_epoch: spec.slots_per_epoch(),
         coin,
         unknown_from_ms: None,
+        provisional: None,
         gloas_from_ms: gloas_start(spec),
     }
 }
@@ -829,7 +835,7 @@ fn beacon_state(status: &NodeStatus, epoch: Epoch) -> BeaconState {
 }
 
 /// Returns the start times of the forks in a beacon node's schedule, including the first fork that
-/// this version doesn't support. Empty if the beacon node isn't on our network.
+/// this version doesn't know. Empty if the beacon node isn't on our network.
 fn fork_starts(status: &NodeStatus, spec: &ChainSpec) -> Vec<u64> {
     if !status.network_ok {
         return Vec::new();

@@ -28,7 +28,7 @@ pub struct Chain {
     slot_ms: u64,
     slots_per_epoch: u64,
     forks: Vec<(ForkName, Epoch, ForkVersion)>,
-    /// The first epoch of a fork that this version doesn't support.
+    /// The first epoch of a fork that this version doesn't know.
     horizon: Epoch,
 }
 

@@ -34,6 +34,8 @@ pub struct Builder {
     duplicates: Vec<u8>,
     successors: Vec<(u8, u64)>,
     fork: ForkName,
+    heze: Option<Epoch>,
+    outdates_draft: bool,
     slots_per_epoch: u64,
     remembering: bool,
     all_duties: bool,
@@ -73,6 +75,20 @@ impl Builder {
     #[must_use]
     pub const fn fork(mut self, fork: ForkName) -> Self {
         self.fork = fork;
+        self
+    }
+
+    /// Schedules Heze for this epoch.
+    #[must_use]
+    pub const fn heze_from(mut self, epoch: u64) -> Self {
+        self.heze = Some(Epoch::new(epoch));
+        self
+    }
+
+    /// Gives Heze's blocks a layout that differs from Hearth's draft.
+    #[must_use]
+    pub const fn with_outdated_draft(mut self) -> Self {
+        self.outdates_draft = true;
         self
     }
 
@@ -206,6 +222,8 @@ impl World {
             duplicates: Vec::new(),
             successors: Vec::new(),
             fork: ForkName::Gloas,
+            heze: None,
+            outdates_draft: false,
             slots_per_epoch: SLOTS_PER_EPOCH,
             remembering: false,
             all_duties: false,
@@ -222,7 +240,7 @@ impl World {
     fn new(plan: &Builder) -> Self {
         let mut rng = ChaCha20Rng::seed_from_u64(plan.seed);
         let threshold = Threshold::default_for(plan.operators);
-        let spec = spec(plan.fork, plan.slots_per_epoch);
+        let spec = spec(plan.fork, plan.heze, plan.slots_per_epoch);
         let mut validators = BTreeMap::new();
         let mut shares: Vec<Vec<(ValidatorPubkey, SecretKey)>> =
             (0..plan.operators).map(|_| Vec::new()).collect();
@@ -247,6 +265,7 @@ impl World {
             Some(slots) => chain.with_blocks_every(slots),
             None => chain,
         };
+        let chain = if plan.outdates_draft { chain.with_outdated_draft() } else { chain };
         let spec = chain.spec().clone();
         let keys: Vec<NodeKey> = (0..plan.operators).map(|_| NodeKey::generate(&mut rng)).collect();
         let codec = ConsensusCodec::new(keys.iter().map(NodeKey::public).collect());
@@ -318,13 +337,15 @@ impl World {
     }
 }
 
-fn spec(fork: ForkName, slots_per_epoch: u64) -> ChainSpec {
+fn spec(fork: ForkName, heze: Option<Epoch>, slots_per_epoch: u64) -> ChainSpec {
     let version = ForkVersion::new([6, 0, 0, 1]);
     // Exits always use the fork version of Capella.
     let forks = [(ForkName::Capella, ForkVersion::new([3, 0, 0, 1])), (fork, version)];
     let forks = forks.map(|(name, version)| ScheduledFork { name, epoch: Epoch::new(0), version });
-    let forks = ForkSchedule::new(forks.into(), Epoch::FAR_FUTURE)
-        .expect("forks at genesis are a schedule");
+    let version = ForkVersion::new([8, 0, 0, 1]);
+    let heze = heze.map(|epoch| ScheduledFork { name: ForkName::Heze, epoch, version });
+    let forks = ForkSchedule::new(forks.into_iter().chain(heze).collect(), Epoch::FAR_FUTURE)
+        .expect("the forks are in order");
     let genesis = UnixMillis::new(1_800_000_000_000);
     ChainSpec::new(genesis, Root::new([7; 32]), SLOT_MS, slots_per_epoch, forks)
         .expect("both lengths are in range")

@@ -30,6 +30,7 @@ export const RELEASE: UpdatesView = {
     ],
     security: false,
     has_next_fork: false,
+    has_fork_after_next: false,
     installation: { kind: "by_itself" },
   },
   operators: UP_TO_DATE.operators.map((one) =>
@@ -46,6 +47,7 @@ export const INSTALLED: UpdatesView = {
     notes: [],
     security: false,
     has_next_fork: false,
+    has_fork_after_next: false,
     installation: { kind: "command", command: "sudo apt install --only-upgrade hearth" },
   },
 };
@@ -60,6 +62,7 @@ export const UNSIGNED_RELEASE: UpdatesView = {
     notes: [],
     security: false,
     has_next_fork: false,
+    has_fork_after_next: false,
     installation: { kind: "by_hand" },
     page: "https://git.example/owner/name/releases/tag/v0.2.0",
   },

@@ -10,6 +10,7 @@
   import Skeleton from "../../components/Skeleton.svelte";
   import { count, t } from "../../lib/messages";
   import { amount } from "../../lib/money";
+  import { alertId } from "../../model/alerts";
   import { useApp } from "../../model/app.svelte";
   import { signaturesNeeded } from "../../model/share";
   import { amountIn } from "../../model/currency";
@@ -88,8 +89,8 @@
   const hasOwnBackup = $derived((keysQuery.latest?.practised_ms ?? null) !== null);
   const allHaveBackups = $derived(hasOwnBackup && cluster.seats.every(hasBackup));
 
-  /** The alert about an upcoming network upgrade that this version of Hearth doesn't support, if there is one. */
-  const upgradeAlert = $derived(node.view?.alerts.find(({ kind }) => kind.code === "new_rules") ?? null);
+  /** The alerts about network upgrades that this version of Hearth doesn't support. */
+  const upgradeAlerts = $derived(node.view?.alerts.filter(({ kind }) => kind.code === "new_rules") ?? []);
 
   const allHaveSameLock = $derived(cluster.seats.every(isSame));
   const allNodesReady = $derived(!cluster.seats.some(preventsDeposit));
@@ -126,8 +127,10 @@
 {/if}
 <div class="stack gap-4 deposit">
   <ErrorCard error={depositQuery.error} onretry={load} />
-  {#if upgradeAlert !== null && step.kind !== "complete"}
-    <Card title={upgradeAlert.title}><p role="alert">{upgradeAlert.text} {upgradeAlert.action}</p></Card>
+  {#if step.kind !== "complete"}
+    {#each upgradeAlerts as alert (alertId(alert))}
+      <Card title={alert.title}><p role="alert">{alert.text} {alert.action}</p></Card>
+    {/each}
   {/if}
 
   {#if step.kind === "elsewhere"}

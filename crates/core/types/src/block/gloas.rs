@@ -1,16 +1,17 @@
 //! The SSZ shapes of blocks from Gloas on. In Gloas, a block contains only a builder's bid for its
 //! execution payload, and the payload follows in a separate message, the envelope.
 //!
-//! Source: consensus-specs, gloas/beacon-chain.md, "Containers".
+//! Source: consensus-specs, gloas/beacon-chain.md, "Containers". Heze's are a draft: EIP-8015 and
+//! EIP-8483, as in `@lodestar/types` 2.1.1.
 
 use super::{
     ATTESTATION_DATA, B20, B32, B48, B96, CONSOLIDATION_REQUEST, CREDENTIAL_CHANGE, DEPOSIT,
     DEPOSIT_REQUEST, ETH1_DATA, PROPOSER_SLASHING, SIGNED_EXIT, SYNC_AGGREGATE, U64, WITHDRAWAL,
     WITHDRAWAL_REQUEST, block, overwrite,
 };
-use crate::Shape::{BitList, Bits, ByteList, Bytes, Container, List, Number, Progressive};
+use crate::Shape::{BitList, Bits, ByteList, Bytes, Container, Gap, List, Number, Progressive};
 use crate::Size::{Is, Of};
-use crate::{BlockHeader, Part, Preset, Shape, ShapeError};
+use crate::{BlockHeader, ForkName, Part, Preset, Shape, ShapeError};
 
 /// `builder_index` of a payload that the proposer built itself.
 const SELF_BUILD: u64 = u64::MAX;
@@ -47,33 +48,55 @@ static PAYLOAD_ATTESTATION: Shape = Progressive(&Container(&[
     ),
     ("signature", &B96),
 ]));
-static EXECUTION_REQUESTS: Shape = Progressive(&Container(&[
-    ("deposits", &progressive_list!(&DEPOSIT_REQUEST, Is(u64::MAX))),
-    (
-        "withdrawals",
-        &progressive_list!(&WITHDRAWAL_REQUEST, Of(|preset| preset.withdrawal_requests)),
-    ),
-    (
-        "consolidations",
-        &progressive_list!(&CONSOLIDATION_REQUEST, Of(|preset| preset.consolidation_requests)),
-    ),
-    (
-        "builder_deposits",
-        &progressive_list!(
-            &Container(&[
-                ("pubkey", &B48),
-                ("withdrawal_credentials", &B32),
-                ("amount", &U64),
-                ("signature", &B96)
-            ]),
-            Is(64)
-        ),
-    ),
-    (
-        "builder_exits",
-        &progressive_list!(&Container(&[("source_address", &B20), ("pubkey", &B48)]), Is(16)),
-    ),
-]));
+
+/// Builds the shape of the execution requests, with the lists that later forks have added.
+macro_rules! execution_requests {
+    ($($added:expr),* $(,)?) => {
+        Progressive(&Container(&[
+            ("deposits", &progressive_list!(&DEPOSIT_REQUEST, Is(u64::MAX))),
+            (
+                "withdrawals",
+                &progressive_list!(&WITHDRAWAL_REQUEST, Of(|preset| preset.withdrawal_requests)),
+            ),
+            (
+                "consolidations",
+                &progressive_list!(&CONSOLIDATION_REQUEST, Of(|preset| preset.consolidation_requests)),
+            ),
+            (
+                "builder_deposits",
+                &progressive_list!(
+                    &Container(&[
+                        ("pubkey", &B48),
+                        ("withdrawal_credentials", &B32),
+                        ("amount", &U64),
+                        ("signature", &B96)
+                    ]),
+                    Is(64)
+                ),
+            ),
+            (
+                "builder_exits",
+                &progressive_list!(&Container(&[("source_address", &B20), ("pubkey", &B48)]), Is(16)),
+            ),
+            $($added),*
+        ]))
+    };
+}
+
+static GLOAS_REQUESTS: Shape = execution_requests!();
+static HEZE_REQUESTS: Shape = execution_requests!(
+    ("validator_pq_registrations", &progressive_list!(&VALIDATOR_PQ_REGISTRATION, Is(1_024))),
+    ("builder_pq_registrations", &progressive_list!(&BUILDER_PQ_REGISTRATION, Is(1_024))),
+);
+static VALIDATOR_PQ_REGISTRATION: Shape = Container(&[
+    ("source_address", &B20),
+    ("validator_pubkey", &B48),
+    ("pq_data", &Bytes(80)),
+    ("sweep_threshold", &Number(2)),
+]);
+static BUILDER_PQ_REGISTRATION: Shape =
+    Container(&[("source_address", &B20), ("builder_pubkey", &B48), ("pq_data", &Bytes(40))]);
+
 static BID: Shape = Progressive(&Container(&[
     ("parent_block_hash", &B32),
     ("parent_block_root", &B32),
@@ -88,32 +111,39 @@ static BID: Shape = Progressive(&Container(&[
     ("blob_kzg_commitments", &progressive_list!(&B48, Is(4_096))),
     ("execution_requests_root", &B32),
 ]));
-static BODY: Shape = Progressive(&Container(&[
-    ("randao_reveal", &B96),
-    ("eth1_data", &ETH1_DATA),
-    ("graffiti", &B32),
-    ("proposer_slashings", &progressive_list!(&PROPOSER_SLASHING, Is(16))),
-    (
-        "attester_slashings",
-        &progressive_list!(
-            &Container(&[
-                ("attestation_1", &INDEXED_ATTESTATION),
-                ("attestation_2", &INDEXED_ATTESTATION)
-            ]),
-            Is(1)
-        ),
-    ),
-    ("attestations", &progressive_list!(&ATTESTATION, Is(8))),
-    ("deposits", &progressive_list!(&DEPOSIT, Is(16))),
-    ("voluntary_exits", &progressive_list!(&SIGNED_EXIT, Is(16))),
-    ("sync_aggregate", &SYNC_AGGREGATE),
-    ("bls_to_execution_changes", &progressive_list!(&CREDENTIAL_CHANGE, Is(16))),
-    ("signed_execution_payload_bid", &Container(&[("message", &BID), ("signature", &B96)])),
-    ("payload_attestations", &progressive_list!(&PAYLOAD_ATTESTATION, Is(4))),
-    ("parent_execution_requests", &EXECUTION_REQUESTS),
-]));
-pub(super) static BLOCK: Shape = block!(&BODY);
-pub(super) static SIGNED_BLOCK: Shape = Container(&[("message", &BLOCK), ("signature", &B96)]);
+
+/// Builds the shape of a block body around the fields that differ between forks.
+macro_rules! body {
+    ($eth1_data:expr, $deposits:expr, $execution_requests:expr) => {
+        Progressive(&Container(&[
+            ("randao_reveal", &B96),
+            ("eth1_data", $eth1_data),
+            ("graffiti", &B32),
+            ("proposer_slashings", &progressive_list!(&PROPOSER_SLASHING, Is(16))),
+            (
+                "attester_slashings",
+                &progressive_list!(
+                    &Container(&[
+                        ("attestation_1", &INDEXED_ATTESTATION),
+                        ("attestation_2", &INDEXED_ATTESTATION)
+                    ]),
+                    Is(1)
+                ),
+            ),
+            ("attestations", &progressive_list!(&ATTESTATION, Is(8))),
+            ("deposits", $deposits),
+            ("voluntary_exits", &progressive_list!(&SIGNED_EXIT, Is(16))),
+            ("sync_aggregate", &SYNC_AGGREGATE),
+            ("bls_to_execution_changes", &progressive_list!(&CREDENTIAL_CHANGE, Is(16))),
+            ("signed_execution_payload_bid", &Container(&[("message", &BID), ("signature", &B96)])),
+            ("payload_attestations", &progressive_list!(&PAYLOAD_ATTESTATION, Is(4))),
+            ("parent_execution_requests", $execution_requests),
+        ]))
+    };
+}
+
+static GLOAS_BODY: Shape = body!(&ETH1_DATA, &progressive_list!(&DEPOSIT, Is(16)), &GLOAS_REQUESTS);
+static HEZE_BODY: Shape = body!(&Gap, &Gap, &HEZE_REQUESTS);
 
 /// Builds the shape of an execution payload around the shapes of its large fields.
 macro_rules! payload {
@@ -157,9 +187,9 @@ macro_rules! envelope {
 
 /// Builds the shape of a block with its envelope, KZG proofs and blobs.
 macro_rules! contents {
-    ($envelope:expr) => {
+    ($body:expr, $envelope:expr) => {
         Container(&[
-            ("block", &BLOCK),
+            ("block", &block!($body)),
             ("execution_payload_envelope", $envelope),
             ("kzg_proofs", &List(&B48, Is(33_554_432))),
             ("blobs", &List(&Bytes(131_072), Is(4_096))),
@@ -172,25 +202,59 @@ pub(super) static PAYLOAD: Shape = payload!(
     &progressive_list!(&WITHDRAWAL, Of(|preset| preset.withdrawals)),
     &Progressive(&ByteList(1 << 30)),
 );
-pub(super) static ENVELOPE: Shape = envelope!(&PAYLOAD, &EXECUTION_REQUESTS);
-/// Block with its payload, as returned by a beacon node that built both.
-pub(super) static CONTENTS: Shape = contents!(&ENVELOPE);
 
-// A field's root can stand in for the field, so these envelopes have the root of the whole one.
+// A field's root can stand in for the field, so these have the roots of the whole ones.
 
 static SHORT_PAYLOAD: Shape = payload!(&B32, &B32, &B32);
-/// The short form that the operators of an Obol cluster agree on. Its lists must be empty.
-pub(super) static SHORT_CONTENTS: Shape = contents!(&envelope!(&SHORT_PAYLOAD, &B32));
 /// The envelope as an SSV committee knows it, with only the root of the payload.
 pub(super) static REDUCED_ENVELOPE: Shape = envelope!(&B32, &B32);
 
-pub(super) static SIGNED_ENVELOPE: Shape =
-    Container(&[("message", &ENVELOPE), ("signature", &B96)]);
-pub(super) static SIGNED_ENVELOPE_CONTENTS: Shape = Container(&[
-    ("signed_execution_payload_envelope", &SIGNED_ENVELOPE),
-    ("kzg_proofs", &List(&B48, Is(33_554_432))),
-    ("blobs", &List(&Bytes(131_072), Is(4_096))),
-]);
+/// The shapes that differ between the forks from Gloas on.
+pub(super) struct Shapes {
+    pub(super) execution_requests: &'static Shape,
+    pub(super) block: Shape,
+    pub(super) signed_block: Shape,
+    pub(super) envelope: Shape,
+    pub(super) signed_envelope: Shape,
+    /// Block with its payload, as returned by a beacon node that built both.
+    pub(super) contents: Shape,
+    /// The short form that the operators of an Obol cluster agree on. Its lists must be empty.
+    pub(super) short_contents: Shape,
+    pub(super) signed_envelope_contents: Shape,
+}
+
+macro_rules! signed {
+    ($message:expr) => {
+        Container(&[("message", &$message), ("signature", &B96)])
+    };
+}
+
+macro_rules! shapes {
+    ($body:expr, $requests:expr) => {
+        Shapes {
+            execution_requests: $requests,
+            block: block!($body),
+            signed_block: signed!(block!($body)),
+            envelope: envelope!(&PAYLOAD, $requests),
+            signed_envelope: signed!(envelope!(&PAYLOAD, $requests)),
+            contents: contents!($body, &envelope!(&PAYLOAD, $requests)),
+            short_contents: contents!($body, &envelope!(&SHORT_PAYLOAD, &B32)),
+            signed_envelope_contents: Container(&[
+                ("signed_execution_payload_envelope", &signed!(envelope!(&PAYLOAD, $requests))),
+                ("kzg_proofs", &List(&B48, Is(33_554_432))),
+                ("blobs", &List(&Bytes(131_072), Is(4_096))),
+            ]),
+        }
+    };
+}
+
+static GLOAS: Shapes = shapes!(&GLOAS_BODY, &GLOAS_REQUESTS);
+static HEZE: Shapes = shapes!(&HEZE_BODY, &HEZE_REQUESTS);
+
+/// The shapes of a fork from Gloas on.
+pub(super) fn shapes(fork: ForkName) -> &'static Shapes {
+    if fork >= ForkName::Heze { &HEZE } else { &GLOAS }
+}
 
 /// Returns the execution payload bid in a block body.
 pub(super) fn bid_in<'a>(preset: &Preset, body: Part<'a>) -> Result<Part<'a>, ShapeError> {
@@ -239,16 +303,18 @@ pub(super) fn check_envelope(
     Ok(())
 }
 
-/// Encodes the smallest [`CONTENTS`] with this header and fee recipient, and a self-built payload.
+/// Encodes the smallest block contents with this header and fee recipient, and a self-built payload.
 pub(super) fn minimal_contents(
     preset: &Preset,
+    fork: ForkName,
     header: &BlockHeader,
     fee_recipient: &[u8],
 ) -> Result<Vec<u8>, ShapeError> {
-    let mut bytes = CONTENTS.minimal_bytes(preset);
+    let Shapes { contents, execution_requests, .. } = shapes(fork);
+    let mut bytes = contents.minimal_bytes(preset);
     let slot = header.slot.get().to_le_bytes();
     let own = SELF_BUILD.to_le_bytes();
-    let requests = EXECUTION_REQUESTS.root(preset, &EXECUTION_REQUESTS.minimal_bytes(preset))?;
+    let requests = execution_requests.root(preset, &execution_requests.minimal_bytes(preset))?;
 
     let bid_path = |name| ["body", "signed_execution_payload_bid", "message", name];
     for (path, value) in [
@@ -260,11 +326,11 @@ pub(super) fn minimal_contents(
         (&bid_path("builder_index"), &own),
         (&bid_path("execution_requests_root"), requests.as_bytes()),
     ] {
-        set_field(preset, &mut bytes, "block", path, value)?;
+        set_field(preset, contents, &mut bytes, "block", path, value)?;
     }
 
     // The envelope contains the root of the block, so it is filled in last.
-    let root = CONTENTS.part(preset, &bytes, "block")?.root(preset)?;
+    let root = contents.part(preset, &bytes, "block")?.root(preset)?;
     for (path, value) in [
         (&["builder_index"][..], &own[..]),
         (&["beacon_block_root"], root.as_bytes()),
@@ -272,20 +338,21 @@ pub(super) fn minimal_contents(
         (&["payload", "slot_number"], &slot),
         (&["payload", "fee_recipient"], fee_recipient),
     ] {
-        set_field(preset, &mut bytes, "execution_payload_envelope", path, value)?;
+        set_field(preset, contents, &mut bytes, "execution_payload_envelope", path, value)?;
     }
     Ok(bytes)
 }
 
-/// Overwrites a field of encoded [`CONTENTS`]. `path` leads to it from the top-level field `top`.
+/// Overwrites a field of encoded block contents. `path` leads to it from the top-level field `top`.
 fn set_field(
     preset: &Preset,
+    shape: &'static Shape,
     contents: &mut [u8],
     top: &'static str,
     path: &[&'static str],
     value: &[u8],
 ) -> Result<(), ShapeError> {
-    let mut field = CONTENTS.part(preset, contents, top)?;
+    let mut field = shape.part(preset, contents, top)?;
     for name in path {
         field = field.part(preset, name)?;
     }

@@ -40,7 +40,8 @@ impl Proposal {
         }
 
         let preset = &spec.preset;
-        let layout = if self.fork >= ForkName::Gloas { Layout::GLOAS } else { Layout::FULU };
+        let layout =
+            if self.fork >= ForkName::Gloas { Layout::gloas(self.fork) } else { Layout::FULU };
         let mut noise = Noise::seeded(self.header.root().as_bytes());
 
         let attestations = layout.attestations(preset, sizes.block_bytes, &mut noise)?;
@@ -81,18 +82,21 @@ impl Layout {
         commitments: &["block", "body", "blob_kzg_commitments"],
         transactions: &["block", "body", "execution_payload", "transactions"],
     };
-    const GLOAS: Self = Self {
-        contents: &gloas::CONTENTS,
-        attestation: &gloas::ATTESTATION,
-        commitments: &[
-            "block",
-            "body",
-            "signed_execution_payload_bid",
-            "message",
-            "blob_kzg_commitments",
-        ],
-        transactions: &["execution_payload_envelope", "payload", "transactions"],
-    };
+
+    fn gloas(fork: ForkName) -> Self {
+        Self {
+            contents: &gloas::shapes(fork).contents,
+            attestation: &gloas::ATTESTATION,
+            commitments: &[
+                "block",
+                "body",
+                "signed_execution_payload_bid",
+                "message",
+                "blob_kzg_commitments",
+            ],
+            transactions: &["execution_payload_envelope", "payload", "transactions"],
+        }
+    }
 
     /// Encodes a list of attestations whose aggregation bits add up to `total_bytes`.
     fn attestations(

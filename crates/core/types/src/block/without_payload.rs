@@ -32,10 +32,11 @@ impl Proposal {
     /// and blobs. Returns `None` unless it has a whole envelope.
     pub fn shortened(&self, preset: &Preset) -> Option<Self> {
         let root = self.payload?.root;
-        let whole = gloas::CONTENTS.part(preset, &self.bytes, "execution_payload_envelope").ok()?;
+        let shapes = gloas::shapes(self.fork);
+        let whole = shapes.contents.part(preset, &self.bytes, "execution_payload_envelope").ok()?;
         let (block, Some(_)) = self.block_and_envelope() else { return None };
 
-        let envelope = short_envelope(preset, whole).ok()?;
+        let envelope = short_envelope(&shapes.envelope, preset, whole).ok()?;
         Some(Self {
             payload: Some(ExecutionPayloadEnvelope { root, form: EnvelopeForm::Short }),
             bytes: Self::with_payload(block, &envelope).into(),
@@ -47,7 +48,7 @@ impl Proposal {
     /// there's no envelope, or it can't be read.
     pub fn payload_root(&self, preset: &Preset) -> Option<Root> {
         let envelope = self.block_and_envelope().1?;
-        let payload = gloas::ENVELOPE.part(preset, envelope, "payload").ok()?;
+        let payload = gloas::shapes(self.fork).envelope.part(preset, envelope, "payload").ok()?;
         payload.root(preset).ok()
     }
 
@@ -56,7 +57,8 @@ impl Proposal {
     ///
     /// Errors: [`ShapeError`].
     pub fn envelope_root(&self, preset: &Preset, payload: Root) -> Result<Root, ShapeError> {
-        let body = gloas::BLOCK.part(preset, self.block_and_envelope().0, "body")?;
+        let body =
+            gloas::shapes(self.fork).block.part(preset, self.block_and_envelope().0, "body")?;
         let bid = gloas::bid_in(preset, body)?;
 
         let block = self.header.root();
@@ -89,14 +91,18 @@ fn payload_header(preset: &Preset, payload: Part<'_>) -> Result<Vec<u8>, ShapeEr
 }
 
 /// Encodes an envelope with roots in place of all fields that grow with the block's transactions.
-fn short_envelope(preset: &Preset, envelope: Part<'_>) -> Result<Vec<u8>, ShapeError> {
+fn short_envelope(
+    shape: &'static Shape,
+    preset: &Preset,
+    envelope: Part<'_>,
+) -> Result<Vec<u8>, ShapeError> {
     let short_payload = |payload: Part<'_>| {
         replace_fields(&gloas::PAYLOAD, preset, payload, &|name, part| match name {
             "transactions" | "withdrawals" | "block_access_list" => root_in_place_of(preset, part),
             _ => Ok(None),
         })
     };
-    replace_fields(&gloas::ENVELOPE, preset, envelope, &|name, part| match name {
+    replace_fields(shape, preset, envelope, &|name, part| match name {
         "payload" => Ok(Some((&gloas::PAYLOAD, short_payload(part)?))),
         "execution_requests" => root_in_place_of(preset, part),
         _ => Ok(None),

@@ -2,8 +2,8 @@
 //!
 //! The result is a list of risks, each of which either blocks the first deposit or only warns. An
 //! *unknown* fork is one that beacon nodes have scheduled, but that this version of Hearth doesn't
-//! support. Gloas is the newest fork that it does support. A *seat* is one operator's place in the
-//! cluster.
+//! support. That includes a provisional fork. Gloas is the newest fork that it does support. A
+//! *seat* is one operator's place in the cluster.
 //!
 //! Invariant: a deposit is never blocked because an operator's version is unknown, or because of
 //! what a single other operator claims.
@@ -103,10 +103,10 @@ pub(crate) fn unknown_fork_starts<'a>(
     states: impl Iterator<Item = &'a ChainState>,
     first_ms: Option<u64>,
 ) -> Vec<u64> {
-    // Each schedule is one source's list of dates. The horizon is the first unsupported fork.
+    // Each schedule is one source's list of dates.
     let mut schedules = vec![Vec::from_iter(first_ms)];
     for state in states {
-        schedules.push(Vec::from_iter(state.start_ms(state.spec.forks.horizon())));
+        schedules.push(Vec::from_iter(state.start_ms(state.spec.forks.unsupported_from())));
         schedules.push(
             state.limits.unknown_forks.iter().filter_map(|epoch| state.start_ms(*epoch)).collect(),
         );

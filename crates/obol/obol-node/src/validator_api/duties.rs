@@ -411,14 +411,13 @@ fn read_signed_block(
     body: &[u8],
 ) -> Result<(Slot, SignatureBytes), String> {
     let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-    let version = header("eth-consensus-version");
+    let fork = header("eth-consensus-version").and_then(ForkName::from_name);
     // From Gloas on, a signed block comes without blobs, just like a blinded one.
-    let is_bare_block = blinded || version == Some(ForkName::Gloas.as_str());
+    let is_bare_block = blinded || fork >= Some(ForkName::Gloas);
 
     let is_ssz = header(CONTENT_TYPE.as_str()).is_some_and(|kind| kind.starts_with(SSZ));
     if is_ssz {
-        let Some(fork) = ForkName::ALL.into_iter().find(|fork| Some(fork.as_str()) == version)
-        else {
+        let Some(fork) = fork else {
             return Err("header Eth-Consensus-Version is missing or unknown".to_owned());
         };
         let (proposal, signature) =

@@ -16,8 +16,8 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use hearth_duties::{ClientSignature, DutyMessage, DutyPart};
 use hearth_types::{
-    BuilderPreferences, Duty, DutyKind, ForkName, PayloadAttestationMessage, ProposerPreferences,
-    Root, SignatureBytes, SignedExecutionPayloadEnvelope, SignedProposerPreferences, Slot,
+    BuilderPreferences, Duty, DutyKind, PayloadAttestationMessage, ProposerPreferences, Root,
+    SignatureBytes, SignedExecutionPayloadEnvelope, SignedProposerPreferences, Slot,
 };
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -30,7 +30,7 @@ use super::duties::{
 use super::{ClientHandle, error_response};
 
 /// The response header that names the fork.
-const VERSION_HEADER: (&str, &str) = ("eth-consensus-version", ForkName::Gloas.as_str());
+const VERSION: &str = "eth-consensus-version";
 
 pub(super) fn router() -> Router<ClientHandle> {
     Router::new()
@@ -96,7 +96,7 @@ async fn block(
         query.include_payload && proposal.payload.is_some_and(|payload| payload.has_blobs());
     let headers = [
         (CONTENT_TYPE.as_str(), SSZ),
-        VERSION_HEADER,
+        (VERSION, proposal.fork.as_str()),
         ("eth-execution-payload-included", if includes_payload { "true" } else { "false" }),
         // The operators already compared the blocks' values, so the client doesn't need them.
         ("eth-execution-payload-value", "0"),
@@ -127,7 +127,8 @@ async fn envelope(
                       this operator's signature";
         return Err(error_response(StatusCode::NOT_FOUND, reason));
     };
-    Ok(([(CONTENT_TYPE.as_str(), SSZ), VERSION_HEADER], envelope.to_vec()).into_response())
+    let headers = [(CONTENT_TYPE.as_str(), SSZ), (VERSION, proposal.fork.as_str())];
+    Ok((headers, envelope.to_vec()).into_response())
 }
 
 /// The fields that we read from a signed envelope in JSON. The rest isn't needed, because the
@@ -160,7 +161,7 @@ async fn signed_envelope(
 ) -> Result<Response, Response> {
     let with_blobs = headers.get("eth-blob-data-included").is_some_and(|value| value == "true");
     let (slot, signature) = if is_ssz(&headers) {
-        let read = SignedExecutionPayloadEnvelope::read(&handle.0.spec.preset, &body, with_blobs);
+        let read = SignedExecutionPayloadEnvelope::read(&handle.0.spec, &body, with_blobs);
         read.map(|(slot, _, signature)| (slot, signature))
             .map_err(|error| bad_request(error.to_string()))?
     } else {
@@ -190,10 +191,12 @@ async fn payload_attestation_data(
         DutyMessage::PayloadAttestation { status, .. } => Some(*status),
         _ => None,
     };
+    let fork = handle.0.spec.payload_fork_at(slot).as_str();
     match wait_for_agreed(&handle, Duty { slot, kind: DutyKind::PayloadAttestation }, status).await
     {
-        Ok(data) => ([VERSION_HEADER], Json(json!({ "version": VERSION_HEADER.1, "data": data })))
-            .into_response(),
+        Ok(data) => {
+            ([(VERSION, fork)], Json(json!({ "version": fork, "data": data }))).into_response()
+        }
         // Respond as a beacon node does for a slot without a block.
         Err(_) => StatusCode::NO_CONTENT.into_response(),
     }

@@ -15,9 +15,9 @@ const PROPOSAL_BYTES: u32 = 8 + 1 + 4;
 
 /// Fork with this number, if this version supports its objects.
 pub(super) fn fork_of(version: u64) -> Result<ForkName, Malformed> {
-    [ForkName::Electra, ForkName::Fulu, ForkName::Gloas]
+    ForkName::ALL
         .into_iter()
-        .find(|fork| fork.number() == version)
+        .find(|fork| *fork >= ForkName::Electra && fork.number() == version)
         .ok_or(Malformed::Rule("the fork of the envelope is not supported"))
 }
 
@@ -37,13 +37,15 @@ pub(super) fn split_versioned(bytes: &[u8]) -> Result<(ForkName, &[u8]), Malform
     Ok((fork_of(u64::from_le_bytes(*version))?, value))
 }
 
-/// Decodes an object whose envelope must name the Gloas fork. `what` names the object in errors.
+/// Decodes an object whose envelope must name Gloas or a later fork. `what` names the object in errors.
 pub(super) fn decode_gloas_envelope<T: ssz::Decode>(
     bytes: &[u8],
     what: &'static str,
 ) -> Result<T, Malformed> {
     match split_versioned(bytes)? {
-        (ForkName::Gloas, value) => T::from_ssz_bytes(value).map_err(|_| Malformed::Ssz(what)),
+        (fork, value) if fork >= ForkName::Gloas => {
+            T::from_ssz_bytes(value).map_err(|_| Malformed::Ssz(what))
+        }
         _ => Err(Malformed::Rule("the fork of the envelope has no such object")),
     }
 }

@@ -119,7 +119,7 @@ pub(super) fn encode(
                 data: *status,
                 signature,
             };
-            Ok(versioned(ForkName::Gloas, &vote.as_ssz_bytes()))
+            Ok(versioned(spec.payload_fork_at(duty.slot), &vote.as_ssz_bytes()))
         }
         DutyMessage::Preferences(message) => {
             Ok(SignedProposerPreferences { message: *message, signature }.as_ssz_bytes())
@@ -254,7 +254,7 @@ fn read(
             // Charon sends the full envelope in SSZ, and Hearth sends the short form in JSON.
             let from_full_envelope = |bytes: &[u8]| {
                 let with_blobs = true;
-                SignedExecutionPayloadEnvelope::read(&spec.preset, bytes, with_blobs)
+                SignedExecutionPayloadEnvelope::read(spec, bytes, with_blobs)
                     .map_err(|wrong| Malformed::Ssz(wrong.what))
             };
             let from_short_form = |SignedPayload { slot, envelope_root, signature }| {

@@ -81,7 +81,10 @@ pub fn encode(spec: &ChainSpec, value: &AgreedValue, several: bool) -> Value {
         AgreedValue::PayloadAttestations(votes) => votes
             .iter()
             .map(|(key, status)| {
-                (write_key(key), versioned(ForkName::Gloas, &status.as_ssz_bytes()))
+                (
+                    write_key(key),
+                    versioned(spec.payload_fork_at(status.slot), &status.as_ssz_bytes()),
+                )
             })
             .collect(),
     };
@@ -91,11 +94,8 @@ pub fn encode(spec: &ChainSpec, value: &AgreedValue, several: bool) -> Value {
 }
 
 fn encode_aggregate(spec: &ChainSpec, aggregate: &AggregatedAttestation) -> Vec<u8> {
-    let fork = match spec.forks.at(spec.epoch_of(aggregate.data.slot)) {
-        Ok(fork) => fork.name,
-        // Beyond the known forks no operator signs the value, so any fork will do.
-        Err(_) => ForkName::Fulu,
-    };
+    // Beyond the known forks no operator signs the value, so any fork will do.
+    let fork = spec.fork_at(aggregate.data.slot).unwrap_or(ForkName::Fulu);
     versioned(fork, &aggregate.to_ssz())
 }
 

@@ -113,6 +113,7 @@ impl Node {
             slots_per_epoch: EPOCH_SLOTS,
             coin: Default::default(),
             unknown_from_ms: None,
+            provisional: None,
             gloas_from_ms: None,
         };
         let mut view = NodeView {

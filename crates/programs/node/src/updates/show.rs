@@ -60,9 +60,10 @@ fn state(updater: &Updater, view: &NodeView) -> UpdateState {
 
 fn release_view(release: &Manifest, updates: &Updates) -> ReleaseView {
     let node = (updates.program(), updates.folder.as_path());
+    let more_forks = release.latest_fork.saturating_sub(hearth_types::ForkName::LATEST.number());
     ReleaseView {
-        // The release supports a fork that this version doesn't know.
-        has_next_fork: release.latest_fork > hearth_types::ForkName::LATEST.number(),
+        has_next_fork: more_forks >= 1,
+        has_fork_after_next: more_forks >= 2,
         version: release.version.to_string(),
         notes: release.notes.iter().map(|note| plain(note, MAX_NOTE_BYTES)).collect(),
         security: release.security,

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
-use hearth_types::{Root, UnixMillis, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Proposal, Root, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
-use super::{BeaconNodeId, BranchId, Chain};
+use super::{BeaconNodeId, BranchId, Chain, Rejection};
 
 /// One beacon node's view of the chain.
 #[derive(Clone, Copy, Debug, Default)]
@@ -43,6 +43,14 @@ impl Chain {
             branch => branch,
         };
         self.on(branch, |chain| chain.respond(query, view, now))
+    }
+
+    /// Hearth reads a block with its own tables, which only a provisional fork can fail to match.
+    fn read_as_hearth(&self, proposal: Proposal) -> Result<Proposal, Rejection> {
+        if !proposal.fork.is_provisional() {
+            return Ok(proposal);
+        }
+        Ok(Proposal::read(&self.spec, proposal.fork, proposal.blinded, proposal.bytes)?)
     }
 
     fn respond(
@@ -116,6 +124,7 @@ impl Chain {
                 let builders = builders_until.is_some();
                 let proposal = self
                     .produce(node, slot, slot.saturating_sub(1), &randao_reveal, builders)
+                    .and_then(|proposal| self.read_as_hearth(proposal))
                     .map(Arc::new);
                 let proposal = proposal.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Block { slot, proposal }

@@ -6,9 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_types::{
-    CommitteeIndex, Epoch, ExecutionAddress, ForkName, NonSlashableMessage,
-    PayloadAttestationMessage, PayloadStatus, Proposal, PtcDuty, Shape, SignatureBytes, Slot,
-    UnixMillis, ValidatorIndex,
+    CommitteeIndex, Epoch, ExecutionAddress, NonSlashableMessage, PayloadAttestationMessage,
+    PayloadStatus, Proposal, PtcDuty, Shape, SignatureBytes, Slot, UnixMillis, ValidatorIndex,
 };
 
 use super::{BeaconNodeId, Chain, DutyCounts, Rejection};
@@ -51,8 +50,9 @@ impl Chain {
         };
 
         let preset = &self.spec.preset;
-        let envelope = Shape::signed_envelope().part(preset, signed, "message")?;
-        let signature = Shape::signed_envelope().part(preset, signed, "signature")?.array()?;
+        let shape = Shape::signed_envelope(self.spec.payload_fork_at(self.head));
+        let envelope = shape.part(preset, signed, "message")?;
+        let signature = shape.part(preset, signed, "signature")?.array()?;
         let slot = envelope.part(preset, "payload")?.part(preset, "slot_number")?.number()?;
         let slot = Slot::new(slot);
         if slot != self.head {
@@ -101,7 +101,8 @@ impl Chain {
 
         // Reading both together checks the envelope against the block's root and its bid.
         let contents = Proposal::with_payload(block, envelope);
-        let proposal = Proposal::read(&self.spec, ForkName::Gloas, false, contents.into())
+        let fork = self.spec.payload_fork_at(slot);
+        let proposal = Proposal::read(&self.spec, fork, false, contents.into())
             .map_err(|_| Rejection::Elsewhere("payload"))?;
         if proposal.payload.is_some_and(|payload| !payload.has_blobs()) {
             return Err(Rejection::MissingBlobs);

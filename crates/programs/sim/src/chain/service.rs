@@ -11,10 +11,10 @@ use hearth_crypto::k1::keccak256;
 use hearth_duties::SignedDuty;
 use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, BlockHeader, CommitteeIndex,
-    ContributionAndProof, Epoch, ExecutionAddress, NonSlashableMessage, Preset, Proposal,
-    ProposerDuty, Root, SignatureBytes, SignedObject, SigningRoot, Slot, SyncCommitteeMessage,
-    SyncContribution, SyncDuty, UnixMillis, ValidatorIndex, ValidatorRegistration, VoluntaryExit,
-    Voters, is_aggregator, is_sync_aggregator,
+    ContributionAndProof, Epoch, ExecutionAddress, ForkSchedule, NonSlashableMessage, Preset,
+    Proposal, ProposerDuty, Root, SignatureBytes, SignedObject, SigningRoot, Slot,
+    SyncCommitteeMessage, SyncContribution, SyncDuty, UnixMillis, ValidatorIndex,
+    ValidatorRegistration, VoluntaryExit, Voters, is_aggregator, is_sync_aggregator,
 };
 
 use super::{BeaconNodeId, Chain, Rejection, SlashableMessage};
@@ -50,6 +50,8 @@ pub(super) struct Service {
     builder: Option<ExecutionAddress>,
     /// Latest registration of each validator with the builder.
     registered: BTreeMap<ValidatorIndex, ValidatorRegistration>,
+    /// Whether the blocks of a provisional fork differ from Hearth's draft.
+    outdates_draft: bool,
     /// Slots with an accepted block.
     proposals: BTreeSet<Slot>,
     /// The slot and aggregator of each accepted aggregate.
@@ -228,6 +230,13 @@ impl Chain {
         self.service.registered.get(&validator).map(|registration| registration.fee_recipient)
     }
 
+    /// Gives the blocks of a provisional fork a layout that differs from Hearth's draft.
+    #[must_use]
+    pub const fn with_outdated_draft(mut self) -> Self {
+        self.service.outdates_draft = true;
+        self
+    }
+
     /// Builds the block that beacon node `node` offers the proposer of `slot`, on top of the newest
     /// block at or before `parent`. The RANDAO reveal must be valid. With `builders`, the builder's
     /// block is used if there is a builder and the validator has registered with it.
@@ -269,12 +278,20 @@ impl Chain {
             body_root: Root::new([0; 32]),
         };
 
+        let fork = self.spec.fork_at(slot).map_err(|_| Rejection::Elsewhere("fork"))?;
+        if fork.is_provisional() && self.service.outdates_draft {
+            // The layout of the fork before stands in for one that Hearth doesn't know.
+            let mut before = self.spec.clone();
+            let supported = before.forks.forks().iter().filter(|it| !it.name.is_provisional());
+            before.forks = ForkSchedule::new(supported.copied().collect(), Epoch::FAR_FUTURE)
+                .map_err(|_| Rejection::Elsewhere("fork"))?;
+            return Ok(Proposal { fork, ..Proposal::minimal_gloas(&before, &header, paid)? });
+        }
         if self.spec.is_gloas(slot) {
             let minimal = Proposal::minimal_gloas(&self.spec, &header, paid)?;
             return Ok(self.pad(node, minimal)?);
         }
         let bytes = Proposal::minimal_bytes(&self.spec, &header, paid, builder.is_some());
-        let fork = self.spec.forks.at(epoch).map_err(|_| Rejection::Elsewhere("fork"))?.name;
         let minimal = Proposal::read(&self.spec, fork, builder.is_some(), bytes)?;
         if builder.is_some() { Ok(minimal) } else { Ok(self.pad(node, minimal)?) }
     }

@@ -7,8 +7,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use hearth_types::{
-    Epoch, ForkName, PayloadAttestationMessage, ProposerPreferences, SignatureBytes, SignedObject,
-    Slot, ValidatorIndex,
+    Epoch, PayloadAttestationMessage, ProposerPreferences, SignatureBytes, SignedObject, Slot,
+    ValidatorIndex,
 };
 use serde::Deserialize;
 use serde_json::json;
@@ -27,6 +27,18 @@ pub(super) fn router() -> Router<SharedChain> {
         .route("/eth/v1/beacon/pool/payload_attestations", post(submit_payload_attestations))
 }
 
+/// Refuses a request whose `Eth-Consensus-Version` names another fork than that of its `slots`.
+fn refuse_other_fork(
+    chain: &Chain,
+    headers: &HeaderMap,
+    slots: impl IntoIterator<Item = Slot>,
+) -> Option<Response> {
+    let named = headers.get("eth-consensus-version")?;
+    let is_other = |slot| named != chain.spec().payload_fork_at(slot).as_str();
+    let reason = "header Eth-Consensus-Version names another fork";
+    slots.into_iter().any(is_other).then(|| refuse(StatusCode::BAD_REQUEST, reason))
+}
+
 async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -> Response {
     let chain = chain.lock();
     let body = json!({
@@ -39,9 +51,14 @@ async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -
 
 async fn submit_preferences(
     State(shared): State<SharedChain>,
+    headers: HeaderMap,
     Json(preferences): Json<Vec<SignedObject<ProposerPreferences>>>,
 ) -> Response {
     let mut chain = shared.lock();
+    let slots = preferences.iter().map(|signed| signed.message.proposal_slot);
+    if let Some(refusal) = refuse_other_fork(&chain, &headers, slots) {
+        return refusal;
+    }
     outcome(preferences.iter().map(|signed| chain.submit_preferences(shared.node, signed)))
 }
 
@@ -56,15 +73,20 @@ async fn produce(
     State(shared): State<SharedChain>,
     Path(slot): Path<Slot>,
     Query(query): Query<BlockQuery>,
+    headers: HeaderMap,
     _builders: Bytes,
 ) -> Response {
     if !shared.lock().spec().is_gloas(slot) {
         return refuse(StatusCode::BAD_REQUEST, "this endpoint has no blocks before Gloas");
     }
+    if let Some(refusal) = refuse_other_fork(&shared.lock(), &headers, [slot]) {
+        return refusal;
+    }
 
+    let fork = shared.lock().spec().payload_fork_at(slot);
     let headers = [
         ("content-type", "application/octet-stream"),
-        ("eth-consensus-version", ForkName::Gloas.as_str()),
+        ("eth-consensus-version", fork.as_str()),
         ("eth-execution-payload-included", "true"),
     ];
     match shared.produce(slot, &query.randao_reveal, false) {
@@ -115,8 +137,13 @@ async fn payload_status(
 
 async fn submit_payload_attestations(
     State(chain): State<SharedChain>,
+    headers: HeaderMap,
     Json(messages): Json<Vec<PayloadAttestationMessage>>,
 ) -> Response {
     let mut chain = chain.lock();
+    let slots = messages.iter().map(|message| message.data.slot);
+    if let Some(refusal) = refuse_other_fork(&chain, &headers, slots) {
+        return refusal;
+    }
     outcome(messages.iter().map(|message| chain.submit_payload_attestation(message)))
 }

@@ -142,7 +142,7 @@ async fn publish(
     body: &[u8],
 ) -> Response {
     let version = headers.get("eth-consensus-version").and_then(|version| version.to_str().ok());
-    let Some(fork) = ForkName::ALL.into_iter().find(|fork| Some(fork.as_str()) == version) else {
+    let Some(fork) = version.and_then(ForkName::from_name) else {
         return refuse(StatusCode::BAD_REQUEST, "header Eth-Consensus-Version is missing");
     };
 

@@ -16,8 +16,8 @@ use futures::FutureExt as _;
 use hearth_duties::ProposalBasis;
 use hearth_types::{
     BuilderPreferences, ChainSpec, Epoch, ForkName, Gwei, PayloadAttestationMessage, PayloadStatus,
-    Proposal, ProposerPreferences, PtcDuty, Root, SignatureBytes, SignedBuilderRequestAuth,
-    SignedObject, Slot, ValidatorIndex,
+    Proposal, ProposerPreferences, PtcDuty, Root, ShapeError, SignatureBytes,
+    SignedBuilderRequestAuth, SignedObject, Slot, ValidatorIndex,
 };
 use serde::Serialize;
 use tokio::time::sleep;
@@ -97,6 +97,18 @@ impl<'a> BuilderConfig<'a> {
     }
 }
 
+/// The error for a block that doesn't fit the fork's table. In a provisional fork, the table is the
+/// likely cause, and not the beacon node.
+fn unreadable_block(fork: ForkName, misshapen: ShapeError) -> Problem {
+    if !fork.is_provisional() {
+        return Problem::Malformed(misshapen.to_string());
+    }
+    Problem::Malformed(format!(
+        "the block doesn't match this version's draft of the {} upgrade ({misshapen}). Update Hearth",
+        fork.as_str()
+    ))
+}
+
 impl BeaconNode {
     /// Requests a block to propose. If the node built the payload itself, the proposal includes it
     /// if possible. If the block uses a builder's bid, the builder keeps the payload.
@@ -106,11 +118,11 @@ impl BeaconNode {
         order: &BlockOrder,
     ) -> Result<Proposal, BeaconError> {
         let slot = order.slot;
-        let answer = self.ask_for_block(order).await?;
+        let fork = spec.payload_fork_at(slot);
+        let answer = self.ask_for_block(fork, order).await?;
         let read = |blinded, bytes: Vec<u8>| {
-            Proposal::read(spec, ForkName::Gloas, blinded, bytes.into()).map_err(|misshapen| {
-                self.http.error(PRODUCE, Problem::Malformed(misshapen.to_string()))
-            })
+            Proposal::read(spec, fork, blinded, bytes.into())
+                .map_err(|misshapen| self.http.error(PRODUCE, unreadable_block(fork, misshapen)))
         };
         let with_payload = |bytes| read(false, bytes);
         let without_payload = |bytes| read(true, bytes);
@@ -135,13 +147,13 @@ impl BeaconNode {
     }
 
     /// `POST validator/blocks/{slot}`. Uses `GET` if the node does not support `POST`.
-    async fn ask_for_block(&self, order: &BlockOrder) -> Result<Ssz, BeaconError> {
+    async fn ask_for_block(&self, fork: ForkName, order: &BlockOrder) -> Result<Ssz, BeaconError> {
         let BlockOrder { slot, randao_reveal, graffiti, builder_boost, .. } = order;
         let path = format!("/eth/v4/validator/blocks/{slot}");
         let query =
             format!("randao_reveal={randao_reveal}&graffiti={graffiti}&include_payload=true");
 
-        let body = (json(&BuilderConfig::from_order(order)), ForkName::Gloas);
+        let body = (json(&BuilderConfig::from_order(order)), fork);
         let by_post =
             self.http.post_for_ssz(PRODUCE, &path, &query, body, self.block_request_timeout());
 
@@ -219,11 +231,12 @@ impl BeaconNode {
     /// `POST validator/builder_preferences`. They are optional, so a node may lack the route.
     pub(crate) async fn submit_builder_preferences(
         &self,
+        fork: ForkName,
         builders: &[BuilderPreferences],
     ) -> Result<(), BeaconError> {
         let body = json(&builders);
-        let fork = Some(ForkName::Gloas);
-        let request = self.http.post(BUILDERS, BUILDERS.name, body, fork, self.timeouts.submit);
+        let request =
+            self.http.post(BUILDERS, BUILDERS.name, body, Some(fork), self.timeouts.submit);
         self.if_present(OptionalRoute::BuilderPreferences, request.boxed()).await.map(|_| ())
     }
 
@@ -233,17 +246,17 @@ impl BeaconNode {
     /// Errors: no entry is known to be accepted.
     pub async fn submit_preferences(
         &self,
+        fork: ForkName,
         preferences: &[SignedObject<ProposerPreferences>],
     ) -> Result<Vec<Rejection>, BeaconError> {
-        let mut rejections =
-            match self.submit_batch(PREFERENCES, preferences, Some(ForkName::Gloas)).await {
-                Err(BeaconError { problem: Problem::Status { message, .. }, .. })
-                    if is_already_known(&message) =>
-                {
-                    Vec::new()
-                }
-                outcome => outcome?,
-            };
+        let mut rejections = match self.submit_batch(PREFERENCES, preferences, Some(fork)).await {
+            Err(BeaconError { problem: Problem::Status { message, .. }, .. })
+                if is_already_known(&message) =>
+            {
+                Vec::new()
+            }
+            outcome => outcome?,
+        };
         rejections.retain(|rejection| !is_already_known(&rejection.message));
         Ok(rejections)
     }
@@ -251,9 +264,10 @@ impl BeaconNode {
     /// Like [`Self::submit_preferences`] for a single entry, whose rejection is an error.
     pub(crate) async fn announce_preferences(
         &self,
+        fork: ForkName,
         signed: &SignedObject<ProposerPreferences>,
     ) -> Result<(), BeaconError> {
-        match self.submit_preferences(std::slice::from_ref(signed)).await?.pop() {
+        match self.submit_preferences(fork, std::slice::from_ref(signed)).await?.pop() {
             Some(rejection) => Err(self.http.error(PREFERENCES, rejection)),
             None => Ok(()),
         }
@@ -306,8 +320,9 @@ impl BeaconNode {
     /// Errors: no entry is known to be accepted.
     pub async fn submit_payload_votes(
         &self,
+        fork: ForkName,
         votes: &[PayloadAttestationMessage],
     ) -> Result<Vec<Rejection>, BeaconError> {
-        self.submit_batch(VOTES, votes, Some(ForkName::Gloas)).await
+        self.submit_batch(VOTES, votes, Some(fork)).await
     }
 }

@@ -165,8 +165,7 @@ impl BeaconNode {
         let answer =
             self.http.get_ssz(PRODUCE, &path, &query, self.block_request_timeout()).await?;
 
-        let fork =
-            ForkName::ALL.into_iter().find(|fork| Some(fork.as_str()) == answer.fork.as_deref());
+        let fork = answer.fork.as_deref().and_then(ForkName::from_name);
         let malformed = |what: String| self.http.error(PRODUCE, Problem::Malformed(what));
         let fork = fork
             .ok_or_else(|| malformed("the response does not name the fork of the block".into()))?;

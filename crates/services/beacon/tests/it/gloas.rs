@@ -209,7 +209,8 @@ async fn fee_recipient_of_a_published_payload_is_read_from_ssz() {
     let node = node_of_gloas().await;
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
     let signed = gloas_vector("signed_envelope");
-    let envelope = Shape::signed_envelope().part(&spec.preset, &signed, "message").unwrap();
+    let envelope =
+        Shape::signed_envelope(ForkName::Gloas).part(&spec.preset, &signed, "message").unwrap();
     let hash = envelope.part(&spec.preset, "payload").unwrap().part(&spec.preset, "block_hash");
     let hash = Root::new(hash.unwrap().array().unwrap());
 

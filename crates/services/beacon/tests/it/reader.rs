@@ -9,7 +9,9 @@ use futures::future::join_all;
 use hearth_beacon::{
     AttestationQuery, AttestationReport, BeaconNodes, BlockReadRequest, SearchDepth, Timeouts,
 };
-use hearth_types::{Activity, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    Activity, Epoch, ForkName, Preset, Root, Shape, Slot, ValidatorIndex, ValidatorPubkey,
+};
 use serde_json::{Value, json};
 
 use crate::support::{Act, FakeNode, connected, respond};
@@ -121,6 +123,10 @@ async fn read(nodes: &BeaconNodes, now: u64, wanted: u64) -> AttestationReport {
 #[tokio::test]
 async fn only_linked_blocks_of_a_node_at_the_head_show_silence() {
     let optimistic = respond(200, &json!({ "data": [], "execution_optimistic": true }));
+    let heze_block = Shape::signed_block(ForkName::Heze).minimal_bytes(&Preset::MAINNET);
+    let renamed = data(json!({ "message": {
+        "slot": "40", "proposer_index": "1", "parent_root": root(39), "body": { "votes": [] },
+    } }));
     for (name, path, act, expected) in [
         ("silent", COMMITTEES.into(), committees(&["1", "7"]), Some(Activity::Silent)),
         (
@@ -137,6 +143,8 @@ async fn only_linked_blocks_of_a_node_at_the_head_show_silence() {
         ("a header is missing", header_path(root(36)), error(404), None),
         ("a block is missing", block_path(36), error(404), None),
         ("a block fails", block_path(40), error(500), None),
+        ("a block only comes as Heze's SSZ", block_path(40), Act::Ssz("heze", heze_block), None),
+        ("a fork has renamed the attestations", block_path(40), renamed, None),
         ("the node syncs", SYNCING.to_owned(), syncing(40, true), None),
     ] {
         let node = node(&["1", "7"]).await;

@@ -32,7 +32,7 @@ use super::rejections::Rejected;
 use super::signatures::SignatureTracker;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
-use super::upgrades::{gloas_findings, new_rules_finding};
+use super::upgrades::{gloas_findings, new_rules_findings};
 use super::{budget, clients, computer, doppelganger, finality, forks, safe};
 use crate::operator_state::proof_slots;
 
@@ -125,7 +125,9 @@ pub(super) enum Cause {
     WrongFeeRecipient(ClusterId),
     ChangeRequested(ClusterId, u8),
     NoFinality,
-    NewRules,
+    NewRules {
+        provisional: bool,
+    },
     ForkMissing,
     OperatorsLackFork(ClusterId),
     OperatorsNotReady(ClusterId),
@@ -433,7 +435,7 @@ impl AlertEngine {
             beacons_are_down,
         ));
         if let Some(network) = &view.network {
-            findings.push(new_rules_finding(now_ms, network, &view.node.updates));
+            findings.extend(new_rules_findings(now_ms, network, &view.node.updates));
         }
 
         self.excused.clear();

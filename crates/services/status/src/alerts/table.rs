@@ -19,7 +19,10 @@ use super::findings::OTHER_CHAIN_DUTIES;
 use super::forks::operators_text;
 use super::node::KEEPS_EXITING;
 use super::rejections::FLOOD_CONNECTIONS_PER_MINUTE;
-use super::upgrades::{NEW_RULES_CRITICAL_DAYS, date, new_rules_action, not_ready_text};
+use super::upgrades::{
+    NEW_RULES_CRITICAL_DAYS, date, new_rules_action, new_rules_text, new_rules_title,
+    not_ready_text,
+};
 use crate::checks::{
     BATTERY_LOW_MINUTES, DISK_DAYS, DISK_FULL_MIB, DISK_LOW_MIB, beacon_remedy, beacon_state,
 };
@@ -521,18 +524,18 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Doppelganger,
             recall: Recall::Duties,
         },
-        AlertKind::NewRules { days, from_ms, release, checked } => Definition {
-            title: match days {
-                // This title also stays once the upgrade has happened.
-                0 => text!("alert.networkUpgrade.today", date = date(*from_ms)),
-                days => text!("alert.networkUpgrade.days", n = days),
-            },
-            text: text!("alert.networkUpgrade.text", date = date(*from_ms)),
-            action: Some(new_rules_action(release.as_deref(), *checked)),
+        AlertKind::NewRules { days, from_ms, release, checked, provisional } => Definition {
+            title: new_rules_title(*days, *from_ms, *provisional),
+            text: new_rules_text(*from_ms, *provisional),
+            action: Some(new_rules_action(release.as_deref(), *checked, *provisional)),
             rule: Rule::when(text!("condition.networkUpgrade"))
                 .critical(text!("rule.criticalDays", days = NEW_RULES_CRITICAL_DAYS)),
             steps: Steps::Action,
-            waiting: CostOfWaiting::Upgrade,
+            waiting: if *provisional {
+                CostOfWaiting::UpgradeBlocks
+            } else {
+                CostOfWaiting::Upgrade
+            },
             recall: Recall::Duties,
         },
         AlertKind::OperatorsNotReady { from_ms, outdated, other_blocks, attests, proposes } => {

@@ -2,8 +2,8 @@
 //! operators, aren't ready for. Each alert starts as soon as the upgrade is scheduled.
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_api::updates::UpdatesView;
-use hearth_api::view::{ClusterView, GloasView, NetworkView, OperatorStatus};
+use hearth_api::updates::{ReleaseView, UpdatesView};
+use hearth_api::view::{ClusterView, GloasView, NetworkView, OperatorStatus, ProvisionalFork};
 use hearth_text::{listed, text};
 use hearth_types::operators_needed;
 
@@ -17,15 +17,37 @@ const MAX_UPDATE_CHECK_AGE_MS: u64 = 2 * DAY;
 /// minute. It also stops counting while it restarts.
 const LARGE_BLOCK_DELAYS: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 2 * MINUTE };
 
-/// Finding for a network upgrade that this version does not support.
-pub(super) fn new_rules_finding(
+/// Findings for the network upgrades that this version doesn't support. A provisional upgrade and an
+/// unknown one each get an alert, because the second stops all duties and mustn't hide behind the
+/// first.
+pub(super) fn new_rules_findings(
     now_ms: u64,
     network: &NetworkView,
     updates: &UpdatesView,
+) -> [Finding; 2] {
+    let next = updates.release.as_ref().filter(|release| release.has_next_fork);
+    let (provisional_ms, unknown_ms, for_unknown) = match network.provisional {
+        Some(ProvisionalFork { ends_ms }) => {
+            (network.unknown_from_ms, ends_ms, next.filter(|release| release.has_fork_after_next))
+        }
+        None => (None, network.unknown_from_ms, next),
+    };
+    [
+        new_rules_finding(now_ms, true, provisional_ms, next, updates),
+        new_rules_finding(now_ms, false, unknown_ms, for_unknown, updates),
+    ]
+}
+
+/// `release` is a newer version that supports the upgrade at `start_ms`.
+fn new_rules_finding(
+    now_ms: u64,
+    provisional: bool,
+    start_ms: Option<u64>,
+    release: Option<&ReleaseView>,
+    updates: &UpdatesView,
 ) -> Finding {
-    let from_ms = network.unknown_from_ms.unwrap_or(u64::MAX);
+    let from_ms = start_ms.unwrap_or(u64::MAX);
     let days = from_ms.saturating_sub(now_ms) / DAY;
-    let release = updates.release.as_ref().filter(|release| release.has_next_fork);
 
     // Only a signed manifest says which forks a release supports.
     let is_signed = updates.signed_by.is_some();
@@ -33,16 +55,17 @@ pub(super) fn new_rules_finding(
         .checked_ms
         .is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < MAX_UPDATE_CHECK_AGE_MS);
     Finding {
-        cause: Cause::NewRules,
+        cause: Cause::NewRules { provisional },
         cluster: None,
         kind: AlertKind::NewRules {
             days: days.try_into().unwrap_or(u32::MAX),
             from_ms,
             release: release.map(|release| release.version.clone()),
             checked: is_signed && is_recent,
+            provisional,
         },
         severity: urgency(now_ms, from_ms),
-        verdict: AlertVerdict::bad_if(Some(network.unknown_from_ms.is_some())),
+        verdict: AlertVerdict::bad_if(Some(start_ms.is_some())),
         delays: AT_ONCE,
         explained: false,
     }
@@ -130,15 +153,39 @@ pub fn date(at_ms: u64) -> String {
     at.unwrap_or(jiff::Timestamp::MAX).strftime("%Y-%m-%d %H:%M UTC").to_string()
 }
 
-/// The advice for an upgrade that this version doesn't support. `release` is a newer version that
-/// does, and `checked` is whether a recent update check can be relied on.
-pub(super) fn new_rules_action(release: Option<&str>, checked: bool) -> String {
+/// The title for an upgrade that this version doesn't support.
+pub(super) fn new_rules_title(days: u32, from_ms: u64, provisional: bool) -> String {
+    let date = date(from_ms);
+    // The title for the last day also stays once the upgrade has happened.
+    match (days, provisional) {
+        (0, true) => text!("alert.networkUpgrade.provisionalToday", date),
+        (0, false) => text!("alert.networkUpgrade.today", date),
+        (days, _) => text!("alert.networkUpgrade.days", n = days),
+    }
+}
+
+/// Says which duties such an upgrade puts at risk.
+pub(super) fn new_rules_text(from_ms: u64, provisional: bool) -> String {
+    if provisional {
+        text!("alert.networkUpgrade.provisionalText", date = date(from_ms))
+    } else {
+        text!("alert.networkUpgrade.text", date = date(from_ms))
+    }
+}
+
+/// The advice for such an upgrade. `release` is a newer version that supports it, and `checked` is
+/// whether a recent update check can be relied on.
+pub(super) fn new_rules_action(release: Option<&str>, checked: bool, provisional: bool) -> String {
     let update = match release {
         Some(version) => text!("alert.networkUpgrade.release", version),
         None if checked => text!("alert.networkUpgrade.noRelease"),
         None => text!("alert.networkUpgrade.unchecked"),
     };
-    text!("alert.networkUpgrade.exit", update)
+    if provisional {
+        text!("alert.networkUpgrade.watch", update)
+    } else {
+        text!("alert.networkUpgrade.exit", update)
+    }
 }
 
 /// Describes which operators aren't ready for Gloas. `attests` and `proposes` say what the cluster

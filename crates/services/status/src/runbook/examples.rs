@@ -102,7 +102,13 @@ pub(crate) fn examples() -> Vec<AlertKind> {
     let operators_of = || "12, 220, 221, 223".to_owned();
     let chain = [
         AlertKind::OtherWithdrawalAddress { validators, found: owner(), planned: owner() },
-        AlertKind::NewRules { days: 20, from_ms: 1_800_000_000_000, release: None, checked: false },
+        AlertKind::NewRules {
+            days: 20,
+            from_ms: 1_800_000_000_000,
+            release: None,
+            checked: false,
+            provisional: false,
+        },
         AlertKind::OperatorsNotReady {
             from_ms: 1_800_000_000_000,
             outdated: vec![name],

@@ -121,6 +121,7 @@ impl Owner {
             slots_per_epoch: SLOTS_PER_EPOCH,
             coin: Default::default(),
             unknown_from_ms: None,
+            provisional: None,
             gloas_from_ms: None,
         };
         let mut view = NodeView {

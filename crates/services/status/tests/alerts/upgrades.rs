@@ -54,6 +54,43 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
     }
 }
 
+// Shows: provisional-fork
+#[test]
+fn provisional_fork_risks_blocks_and_hides_no_unknown_fork_after_it() {
+    let later_ms = FORK_MS + 24 * 60 * MINUTE;
+    for (ends_ms, has_fork_after_next) in
+        [(None, false), (Some(later_ms), false), (Some(later_ms), true)]
+    {
+        let mut owner = Owner::with_validators(1);
+        let network = owner.view.network.as_mut().unwrap();
+        network.unknown_from_ms = Some(FORK_MS);
+        network.provisional = Some(hearth_api::view::ProvisionalFork { ends_ms });
+        owner.view.node.updates.release = Some(ReleaseView {
+            version: "2.0.0".into(),
+            has_next_fork: true,
+            has_fork_after_next,
+            ..ReleaseView::default()
+        });
+        owner.engine.update(NOW_MS, &owner.view);
+
+        let mut alerts = owner.engine.current();
+        alerts.retain(|alert| alert.kind.code() == "new_rules");
+        let with_date = |date| alerts.iter().find(|alert| alert.text.contains(date));
+        let names_release =
+            |alert: &Alert| format!("{:?}", alert.action).contains("2.0.0 supports");
+
+        let heze = with_date("2027-01-15 08:00 UTC").unwrap();
+        assert!(heze.text.contains("you may miss blocks") && names_release(heze), "{heze:?}");
+        assert_eq!(alerts.len(), 1 + usize::from(ends_ms.is_some()));
+        if ends_ms.is_some() {
+            let izar = with_date("2027-01-16 08:00 UTC").unwrap();
+            assert!(izar.text.contains("will stop performing duties"), "{izar:?}");
+            assert_eq!(names_release(izar), has_fork_after_next);
+            assert_ne!(izar.key(), heze.key());
+        }
+    }
+}
+
 #[test]
 fn unknown_fork_in_the_past_is_not_announced_as_upcoming() {
     let mut owner = Owner::with_validators(1);

@@ -38,7 +38,7 @@ fn has_attested(world: &World, validator: u64, epoch: u64) -> bool {
     world.chain.has_attested(ValidatorIndex::new(validator), Epoch::new(epoch))
 }
 
-fn assert_all_done(world: &World, slots: Range<u64>) {
+pub(crate) fn assert_all_done(world: &World, slots: Range<u64>) {
     for slot in slots.map(Slot::new) {
         for (name, counts) in world.chain.served(slot, false) {
             // These are due before their slot, when the operators still wait and send nothing.

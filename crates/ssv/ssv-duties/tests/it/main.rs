@@ -8,6 +8,7 @@ mod committees;
 mod contract;
 mod doppelganger;
 mod handover;
+mod heze;
 mod keys;
 mod liar;
 mod operator;

@@ -88,12 +88,12 @@ fn all_objects_have_their_roots_and_signing_roots() {
                 Some(block.header.signing_root(&spec).unwrap())
             }
             "ExecutionPayloadEnvelope" => {
-                has_root(&ENVELOPE);
+                has_root(&GLOAS.envelope);
                 free(NonSlashableMessage::Payload { slot, root })
             }
             unsigned => {
                 match unsigned {
-                    "ExecutionRequests" => has_root(&EXECUTION_REQUESTS),
+                    "ExecutionRequests" => has_root(&GLOAS_REQUESTS),
                     "ExecutionPayload" => has_root(&PAYLOAD),
                     "PayloadAttestationMessage" => {
                         assert_eq!(decoded::<PayloadAttestationMessage>(&ssz).data.slot, slot)
@@ -141,8 +141,7 @@ fn own_blocks_and_their_signed_envelopes_have_the_expected_bytes() {
             Sha256::digest(&signed.bytes)[..],
             bytes(&case["signed_envelope_contents_sha256"])
         );
-        let again =
-            SignedExecutionPayloadEnvelope::read(&spec.preset, &signed.bytes, signed.with_blobs);
+        let again = SignedExecutionPayloadEnvelope::read(&spec, &signed.bytes, signed.with_blobs);
         assert_eq!(again, Ok((read(&all["slot"]), read(&envelope["root"]), signature)));
     }
 }
@@ -175,12 +174,13 @@ fn short_envelope_gets_every_comparison_of_the_whole_one() {
     let short = whole.shortened(&spec.preset).unwrap();
     let changed = |path: &[&'static str]| {
         let path = [&["execution_payload_envelope"], path].concat();
-        let mut field = SHORT_CONTENTS.part(&spec.preset, &short.bytes, path[0]).unwrap();
+        let mut field = GLOAS.short_contents.part(&spec.preset, &short.bytes, path[0]).unwrap();
         for name in &path[1..] {
             field = field.part(&spec.preset, name).unwrap();
         }
         let value = Vec::from_iter(field.bytes().iter().map(|byte| byte ^ 1));
-        let bytes = SHORT_CONTENTS.with_field(&spec.preset, &short.bytes, &path, &value).unwrap();
+        let bytes =
+            GLOAS.short_contents.with_field(&spec.preset, &short.bytes, &path, &value).unwrap();
         Proposal::read_form(&spec, ForkName::Gloas, BlockForm::Short, bytes.into())
     };
 
@@ -233,5 +233,5 @@ fn builder_preferences_are_the_same_in_json_and_ssz() {
 #[test]
 fn deposit_requests_have_no_limit_of_their_own() {
     let requests = join(&[&vec![0; 192 * 8_193], &[], &[], &[], &[]]);
-    assert!(EXECUTION_REQUESTS.root(&Preset::MAINNET, &requests).is_ok());
+    assert!(GLOAS_REQUESTS.root(&Preset::MAINNET, &requests).is_ok());
 }

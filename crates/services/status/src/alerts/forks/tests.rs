@@ -123,6 +123,7 @@ fn node_without_reports_is_warned_of_the_fork_that_hearth_knows() {
             slots_per_epoch: 32,
             coin: Default::default(),
             unknown_from_ms: None,
+            provisional: None,
             gloas_from_ms: None,
         });
         assert_eq!(
@@ -143,6 +144,7 @@ fn mainnet_has_a_date_for_gloas_but_a_simulated_mainnet_has_none() {
         slots_per_epoch: 32,
         coin: Default::default(),
         unknown_from_ms: None,
+        provisional: None,
         gloas_from_ms: None,
     };
 
