@@ -31,7 +31,7 @@ export const TYPED_FACTS: readonly NodeFact[] = ["provider", "country", "connect
 export const CONDITION_FACTS: readonly NodeFact[] = ["program", "alerts", "checks", "beacon_nodes", "disk", "backup", "unseen"];
 export const JUDGED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "connection"];
 export const TYPED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "signer", "system", "country"];
-export const ALERT_SUBJECT: readonly string[] = ["code", "seat", "url", "channel", "folder", "at", "from", "owner", "operators", "operator"];
+export const ALERT_SUBJECT: readonly string[] = ["code", "seat", "url", "channel", "folder", "at", "from", "owner", "operators", "operator", "provisional"];
 
 export type Commands = {
   status: { request: StatusRequest; reply: NodeView; acts: false };
@@ -384,7 +384,9 @@ export type AlertKind = { "code": "not_signing",
   /** A Hearth release that supports the upgrade, if one is known. */
   release: string | null,
   /** Whether the node knows the publisher's newest release. */
-  checked: boolean, } | { "code": "operators_not_ready",
+  checked: boolean,
+  /** Whether this version knows a draft of the upgrade, so that only blocks are at risk. */
+  provisional: boolean, } | { "code": "operators_not_ready",
   /** Start of the upgrade. */
   from_ms: number,
   /** Operators whose clients don't support Gloas. */
@@ -2537,8 +2539,11 @@ export type NetworkView = { name: string,
   /** Currency of the stake. */
   coin: Coin,
   /** Start of a network upgrade that this version does not support, if the beacon nodes report
- * one. Nothing is signed from then on. */
+ * one. Nothing is signed from then on, unless the upgrade is `provisional`. */
   unknown_from_ms: number | null,
+  /** Present if this version knows a draft of that upgrade. It then carries on with its duties,
+ * but may miss blocks. */
+  provisional?: ProvisionalFork,
   /** Start of Gloas, if the beacon nodes have scheduled it. */
   gloas_from_ms?: number, };
 
@@ -3322,6 +3327,10 @@ export type ProgressReply = {
 
 export type ProgressRequest = Record<symbol, never>;
 
+export type ProvisionalFork = {
+  /** Start of a later upgrade that this version doesn't know. Nothing is signed from then on. */
+  ends_ms: number | null, };
+
 export type QuietHours = {
   /** Start in minutes after midnight. */
   from_minute: number,
@@ -3420,6 +3429,8 @@ export type ReleaseView = { version: string,
   security: boolean,
   /** Whether it supports a network upgrade that this version does not. */
   has_next_fork: boolean,
+  /** Whether it also supports the upgrade after that one. */
+  has_fork_after_next: boolean,
   /** How it is installed. */
   installation: Installation,
   /** Web page of an unsigned release. The node knows only its version, and doesn't install it. */
