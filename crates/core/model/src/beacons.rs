@@ -1,11 +1,13 @@
 //! API types that describe a node's beacon nodes, and the requests that search for beacon nodes on
 //! this computer or on the home network.
 
+mod address;
 mod unexpected;
 
 use hearth_types::Slot;
 use serde::{Deserialize, Serialize};
 
+pub use address::AddressProblem;
 pub use unexpected::{ClientApi, UnexpectedResponse};
 
 /// The status of one of the beacon nodes that this node is configured to use.
@@ -25,6 +27,10 @@ pub struct BeaconView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub unexpected: Option<UnexpectedResponse>,
+    /// Why the address may not work from where the node runs, if the state is `silent`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub address_problem: Option<AddressProblem>,
     /// The slot of the beacon node's head block.
     #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub head_slot: Option<Slot>,

@@ -170,6 +170,8 @@ export type Account = { "kind": "told",
   /** The true time minus the time on the operator's computer, if their node knows it. */
   clock_offset_ms: number | null, } | { "kind": "unsupported" } | { "kind": "silent" } | { "kind": "offline" };
 
+export type AddressProblem = "localhost_in_container" | "container_host" | "other_container" | "outside_docker" | "outside_dappnode";
+
 export type AddressProof = { "kind": "sender" } | { "kind": "pasted",
   /** The pasted text. */
   address: string, } | { "kind": "waived" };
@@ -263,6 +265,8 @@ export type AlertKind = { "code": "not_signing",
   state: BeaconState,
   /** What kind of response came back, if the state is `unexpected_response`. */
   unexpected?: UnexpectedResponse,
+  /** Why the address may not work from where the node runs, if the state is `silent`. */
+  address_problem?: AddressProblem,
   /** Why the outage is less urgent than usual, if it is. */
   excuse?: BeaconExcuse, } | { "code": "beacon_node_down",
   /** Address of the beacon node. */
@@ -272,7 +276,9 @@ export type AlertKind = { "code": "not_signing",
   /** State of the beacon node. */
   state: BeaconState,
   /** What kind of response came back, if the state is `unexpected_response`. */
-  unexpected?: UnexpectedResponse, } | { "code": "beacon_node_slow",
+  unexpected?: UnexpectedResponse,
+  /** Why the address may not work from where the node runs, if the state is `silent`. */
+  address_problem?: AddressProblem, } | { "code": "beacon_node_slow",
   /** Address of the beacon node. */
   url: string,
   /** The response time at which a beacon node counts as slow. */
@@ -598,6 +604,8 @@ export type BeaconView = {
   state: BeaconState,
   /** What answered, if the state is `unexpected_response`. */
   unexpected?: UnexpectedResponse,
+  /** Why the address may not work from where the node runs, if the state is `silent`. */
+  address_problem?: AddressProblem,
   /** The slot of the beacon node's head block. */
   head_slot: string | null,
   /** How long the beacon node took to respond to a sync status request. */
@@ -2435,6 +2443,8 @@ export type Measured = { "check": "clock",
   state: BeaconState,
   /** What kind of response came back, if the state is `unexpected_response`. */
   unexpected?: UnexpectedResponse,
+  /** Why the address may not work from where the node runs, if the state is `silent`. */
+  address_problem?: AddressProblem,
   /** Latest response time. */
   latency_ms: number | null,
   /** The 95th percentile of the delay from the start of a slot until the beacon node has that

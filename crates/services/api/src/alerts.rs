@@ -19,7 +19,7 @@ mod level;
 use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
-use crate::beacons::{BeaconExcuse, BeaconState, UnexpectedResponse};
+use crate::beacons::{AddressProblem, BeaconExcuse, BeaconState, UnexpectedResponse};
 use crate::channels::ChannelKind;
 use crate::clients::ClientExit;
 use crate::runbook::RunbookStep;
@@ -215,6 +215,10 @@ pub enum AlertKind {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
         unexpected: Option<UnexpectedResponse>,
+        /// Why the address may not work from where the node runs, if the state is `silent`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        address_problem: Option<AddressProblem>,
         /// Why the outage is less urgent than usual, if it is.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
@@ -234,6 +238,10 @@ pub enum AlertKind {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
         unexpected: Option<UnexpectedResponse>,
+        /// Why the address may not work from where the node runs, if the state is `silent`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        address_problem: Option<AddressProblem>,
     },
     /// A beacon node responds slowly.
     BeaconNodeSlow {

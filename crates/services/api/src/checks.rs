@@ -6,7 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::beacons::{BeaconState, UnexpectedResponse};
+use crate::beacons::{AddressProblem, BeaconState, UnexpectedResponse};
 
 /// One check, with its measurement, grade and text.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -62,6 +62,10 @@ pub enum Measured {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
         unexpected: Option<UnexpectedResponse>,
+        /// Why the address may not work from where the node runs, if the state is `silent`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        address_problem: Option<AddressProblem>,
         /// Latest response time.
         latency_ms: Option<u64>,
         /// The 95th percentile of the delay from the start of a slot until the beacon node has that

@@ -217,6 +217,7 @@ mod tests {
             head_delay_ms: None,
             last_error: None,
             unexpected: None,
+            address_problem: None,
             blocks_error: None,
             forks_ms: Vec::new(),
         };

@@ -40,6 +40,7 @@
 //! - Credentials in a URL never reach an error or a log.
 
 mod absent_routes;
+mod address;
 mod announce;
 mod attempts;
 mod balance_queues;
@@ -100,6 +101,7 @@ mod verify;
 mod web_service;
 mod wire;
 
+pub use address::has_container_network;
 pub use balances::ValidatorBalance;
 pub use batch::Rejection;
 pub use block_id::BlockId;

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hearth_duties::BeaconFailure;
+use hearth_model::beacons::AddressProblem;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -389,6 +390,7 @@ impl BeaconNodes {
                     warn!(
                         node = %status.url,
                         reason = status.last_error,
+                        remedy = status.address_problem().map(AddressProblem::remedy),
                         "beacon node is not usable"
                     );
                 }

@@ -58,8 +58,8 @@ pub async fn stack_beacon_urls() -> Vec<String> {
 impl Stack {
     pub(crate) fn from_host(host: &str) -> Option<Self> {
         match host {
-            "consensus" | "execution" if uses_docker_resolver() => Some(Self::EthDocker),
-            _ if host.ends_with(".dncore.dappnode") => Some(Self::Dappnode),
+            _ if is_eth_docker_name(host) && uses_docker_resolver() => Some(Self::EthDocker),
+            _ if is_dappnode_name(host) => Some(Self::Dappnode),
             _ => None,
         }
     }
@@ -149,7 +149,20 @@ async fn lookup(host: &str) -> io::Result<Vec<IpAddr>> {
     Ok(tokio::net::lookup_host((host, 0)).await?.map(|socket| socket.ip()).collect())
 }
 
-fn uses_docker_resolver() -> bool {
+pub(crate) fn is_eth_docker_name(host: &str) -> bool {
+    matches!(host, "consensus" | "execution")
+}
+
+pub(crate) fn is_dappnode_name(host: &str) -> bool {
+    host.ends_with(".dncore.dappnode")
+}
+
+/// Whether this computer has joined Dappnode's network. Sends nothing.
+pub(crate) fn is_in_dappnode_network() -> bool {
+    Stack::Dappnode.is_inside(DAPPNODE_RESOLVER, source_address)
+}
+
+pub(crate) fn uses_docker_resolver() -> bool {
     let config = std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
     config.lines().any(|line| line.split_whitespace().eq(["nameserver", DOCKER_RESOLVER]))
 }

@@ -6,7 +6,7 @@
 //! in the owner's list.
 
 use hearth_duties::STALLED_SLOTS;
-use hearth_model::beacons::UnexpectedResponse;
+use hearth_model::beacons::{AddressProblem, UnexpectedResponse};
 use hearth_types::{ChainSpec, Epoch, ForkSchedule, Slot};
 
 use crate::error::BeaconError;
@@ -69,6 +69,12 @@ pub struct NodeStatus {
 }
 
 impl NodeStatus {
+    /// Why the address may not work from where this node runs, if nothing responds there.
+    pub fn address_problem(&self) -> Option<AddressProblem> {
+        let is_silent = !self.reachable && self.last_error.is_some() && self.unexpected.is_none();
+        if is_silent { self.url.address_problem() } else { None }
+    }
+
     /// Status of a node before its first check.
     pub fn unknown(url: RedactedUrl) -> Self {
         Self {

@@ -5,7 +5,7 @@
 //! The result only chooses the advice for the owner. Retries and failover depend on the [`Problem`]
 //! alone.
 
-use hearth_model::beacons::{ClientApi, UnexpectedResponse};
+use hearth_model::beacons::{AddressProblem, ClientApi, UnexpectedResponse};
 use hearth_types::explanation::Explanation;
 
 use crate::error::{BeaconError, Problem, short};
@@ -80,9 +80,13 @@ impl BeaconError {
         Some(response)
     }
 
-    /// Explains the result of [`Self::unexpected`] to the owner, starting with the client's
-    /// address.
+    /// Explains the result of [`Self::unexpected`] or [`Self::address_problem`] to the owner,
+    /// starting with the client's address.
     pub fn diagnosis(&self) -> Option<Explanation> {
+        if let Some(problem) = self.address_problem() {
+            return Some(Explanation::new(self.to_string(), problem.remedy()));
+        }
+
         let response = self.unexpected()?;
         let api =
             if self.route.starts_with("eth_") { ClientApi::Execution } else { ClientApi::Beacon };
@@ -98,6 +102,12 @@ impl BeaconError {
             format!("{} {} ({detail})", self.node, response.describe(api)),
             response.remedy(api),
         ))
+    }
+
+    /// Why the address may not work from where this node runs, if nothing has responded there.
+    pub fn address_problem(&self) -> Option<AddressProblem> {
+        let is_silent = self.problem.is_unreachable() && self.unexpected().is_none();
+        if is_silent { self.node.address_problem() } else { None }
     }
 
     /// The diagnosis if there is one, and otherwise the plain error.

@@ -803,6 +803,7 @@ fn connecting_beacon_view(progress: Progress) -> BeaconView {
                 BeaconState::Silent
             },
             unexpected: error.unexpected(),
+            address_problem: error.address_problem(),
             last_error: Some(error.to_string()),
             ..BeaconView::default()
         },
@@ -856,6 +857,7 @@ fn beacon_view(status: &NodeStatus, spec: &ChainSpec, epoch: Epoch) -> BeaconVie
         execution_client: status.execution_client.clone(),
         state: beacon_state(status, epoch),
         unexpected: status.unexpected,
+        address_problem: status.address_problem(),
         head_slot: status.head_slot,
         latency_ms: status.latency_ms,
         head_delay_ms: status.head_delay_ms,

@@ -150,6 +150,7 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
             head_delay_ms: None,
             replaced: false,
             unexpected: None,
+            address_problem: None,
             blocks_error: None,
         });
     }
@@ -250,6 +251,7 @@ fn measure_beacon_node(beacon: &BeaconView, none_usable: bool) -> Measured {
         url: Some(beacon.url.clone()),
         state: beacon.state,
         unexpected: beacon.unexpected,
+        address_problem: beacon.address_problem,
         latency_ms: beacon.latency_ms,
         head_delay_ms: beacon.head_delay_ms,
         replaced: beacon.state.usable() == Some(false) && !none_usable,

@@ -14,7 +14,7 @@ mod offline;
 mod safe;
 
 use hearth_api::alerts::AlertKind;
-use hearth_api::beacons::{BeaconState, UnexpectedResponse};
+use hearth_api::beacons::BeaconState;
 use hearth_api::checks::{Grade, Measured};
 use hearth_api::duty::DutyStage;
 use hearth_api::runbook::{RunbookStep, StepAction, StepPlace};
@@ -57,7 +57,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         Steps::LostPayload => now.lost_payload(),
         Steps::OperatorOffline { seat, name } => now.operator_offline(seat, name),
         Steps::NoBeaconNode { is_outdated, state } => now.no_beacon_node(is_outdated, state),
-        Steps::UnexpectedResponse(response) => now.unexpected_response(response),
+        Steps::BeaconAddress => now.beacon_address(action.unwrap_or_default()),
         Steps::ClockOff => now.clock_off(),
         Steps::DiskLow => now.disk_low(),
         Steps::Clients(topic) => clients::steps(topic),
@@ -227,7 +227,7 @@ impl Situation<'_> {
         }
         if matches!(state, BeaconState::NoExecution | BeaconState::Stalled | BeaconState::Refusing)
         {
-            steps.push(step(beacon_remedy(state, None), None, open(StepPlace::Beacons)));
+            steps.push(step(beacon_remedy(state, None, None), None, open(StepPlace::Beacons)));
         }
         steps.extend([
             beacon_node,
@@ -239,8 +239,7 @@ impl Situation<'_> {
         steps
     }
 
-    fn unexpected_response(&self, response: UnexpectedResponse) -> Vec<RunbookStep> {
-        let remedy = beacon_remedy(BeaconState::UnexpectedResponse, Some(response));
+    fn beacon_address(&self, remedy: String) -> Vec<RunbookStep> {
         vec![
             step(remedy, None, open(StepPlace::Beacons)),
             self.beacon_node_step(),

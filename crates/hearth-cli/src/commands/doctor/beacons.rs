@@ -4,7 +4,9 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_api::beacons::{FindBeaconsReply, FindBeaconsRequest, FoundBeacon, SearchHomeRequest};
+use hearth_api::beacons::{
+    AddressProblem, FindBeaconsReply, FindBeaconsRequest, FoundBeacon, SearchHomeRequest,
+};
 use hearth_api::client::Client;
 use hearth_api::error::UiError;
 use hearth_text::text;
@@ -100,13 +102,12 @@ fn describe(reply: &FindBeaconsReply, Arguments { urls, home, .. }: &Arguments) 
 
 /// Explains what to enable in Eth Docker or Dappnode so that the search can find their clients.
 fn stack_advice() -> String {
-    [
-        text!("stacks.ethDocker"),
-        text!("stacks.ethDockerElsewhere"),
-        text!("stacks.dappnode"),
-        text!("stacks.keepPrivate"),
-    ]
-    .join("\n\n")
+    let docker = if hearth_beacon::has_container_network() {
+        vec![AddressProblem::LocalhostInContainer.remedy() + "."]
+    } else {
+        vec![text!("stacks.ethDocker"), text!("stacks.ethDockerElsewhere")]
+    };
+    [docker, vec![text!("stacks.dappnode"), text!("stacks.keepPrivate")]].concat().join("\n\n")
 }
 
 fn row(found: &FoundBeacon) -> String {

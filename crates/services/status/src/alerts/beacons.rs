@@ -43,6 +43,7 @@ impl AlertEngine {
                 outdated: u32::try_from(outdated).unwrap_or(u32::MAX),
                 state: beacons.first().map(|beacon| beacon.state).unwrap_or_default(),
                 unexpected: beacons.first().and_then(|beacon| beacon.unexpected),
+                address_problem: beacons.first().and_then(|beacon| beacon.address_problem),
                 excuse,
             },
             severity: if excuse.is_some() { Severity::Warning } else { Severity::Critical },
@@ -73,6 +74,7 @@ impl AlertEngine {
                     outdated: is_outdated(beacon),
                     state: beacon.state,
                     unexpected: beacon.unexpected,
+                    address_problem: beacon.address_problem,
                 },
                 severity: Severity::Warning,
                 verdict: if self.is_refusing_due_to_clock(now_ms, beacon) {

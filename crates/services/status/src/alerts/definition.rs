@@ -1,7 +1,7 @@
 //! The types that define a kind of alert: its text, when it starts and ends, its runbook, and the
 //! cost of ignoring it. `table.rs` fills them in for each kind.
 
-use hearth_api::beacons::{BeaconState, UnexpectedResponse};
+use hearth_api::beacons::BeaconState;
 use hearth_api::clients::ClientsTopic;
 
 /// Everything that depends only on the kind of an alert. The severity and the delays also depend on
@@ -73,7 +73,8 @@ pub(crate) enum Steps<'a> {
         is_outdated: bool,
         state: BeaconState,
     },
-    UnexpectedResponse(UnexpectedResponse),
+    /// The beacon node may be running, so start with the action, which is about its address.
+    BeaconAddress,
     ClockOff,
     DiskLow,
     Clients(ClientsTopic),

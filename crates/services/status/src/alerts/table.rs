@@ -168,7 +168,9 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Misses,
             recall: Recall::Measured,
         },
-        AlertKind::NoBeaconNode { outdated, state, unexpected, excuse, .. } => Definition {
+        AlertKind::NoBeaconNode {
+            outdated, state, unexpected, address_problem, excuse, ..
+        } => Definition {
             title: text!("alert.noBeaconNode.title"),
             text: match state {
                 BeaconState::UnexpectedResponse if *outdated == 0 => {
@@ -190,13 +192,16 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             },
             action: Some(match state {
                 _ if *outdated > 0 => text!("alert.noBeaconNode.outdatedAction"),
-                BeaconState::Unknown | BeaconState::Silent => text!("alert.noBeaconNode.action"),
-                _ => beacon_remedy(*state, *unexpected),
+                BeaconState::Unknown | BeaconState::Silent if address_problem.is_none() => {
+                    text!("alert.noBeaconNode.action")
+                }
+                _ => beacon_remedy(*state, *unexpected, *address_problem),
             }),
             rule: Rule::when(text!("condition.noBeaconNode")),
-            steps: match unexpected {
-                Some(response) if *outdated == 0 => Steps::UnexpectedResponse(*response),
-                _ => Steps::NoBeaconNode { is_outdated: *outdated > 0, state: *state },
+            steps: if *outdated == 0 && (unexpected.is_some() || address_problem.is_some()) {
+                Steps::BeaconAddress
+            } else {
+                Steps::NoBeaconNode { is_outdated: *outdated > 0, state: *state }
             },
             waiting: CostOfWaiting::Misses,
             recall: Recall::Measured,
@@ -210,7 +215,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Spare,
             recall: Recall::Measured,
         },
-        AlertKind::BeaconNodeDown { url, state, unexpected, .. } => {
+        AlertKind::BeaconNodeDown { url, state, unexpected, address_problem, .. } => {
             let state = if *state == BeaconState::Unknown { BeaconState::Silent } else { *state };
             Definition {
                 title: text!("alert.beaconNodeDown.title"),
@@ -219,7 +224,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
                     url,
                     state = beacon_state(state, *unexpected)
                 ),
-                action: Some(beacon_remedy(state, *unexpected)),
+                action: Some(beacon_remedy(state, *unexpected, *address_problem)),
                 rule: Rule::when(text!("condition.beaconNodeDown")),
                 steps: Steps::Action,
                 waiting: CostOfWaiting::Spare,

@@ -14,6 +14,7 @@ fn beacon(state: BeaconState, latency_ms: u64, head_delay_ms: u64) -> Measured {
         head_delay_ms,
         replaced: false,
         unexpected: None,
+        address_problem: None,
         blocks_error: None,
     }
 }
@@ -143,6 +144,7 @@ fn each_measurement_has_its_grade_and_its_sentence() {
                 head_delay_ms: None,
                 replaced: false,
                 unexpected: None,
+                address_problem: None,
                 blocks_error: None,
             },
             Grade::Red,
@@ -156,6 +158,7 @@ fn each_measurement_has_its_grade_and_its_sentence() {
                 head_delay_ms: None,
                 replaced: false,
                 unexpected: None,
+                address_problem: None,
                 blocks_error: Some("status 500".into()),
             },
             Grade::Amber,

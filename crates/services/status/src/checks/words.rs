@@ -1,7 +1,7 @@
 //! The text of each health check in `checks.rs`: its title, its result, why it matters, and what to
 //! do about it.
 
-use hearth_api::beacons::{BeaconState, ClientApi, UnexpectedResponse};
+use hearth_api::beacons::{AddressProblem, BeaconState, ClientApi, UnexpectedResponse};
 use hearth_api::checks::{
     AfterReboot, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
 };
@@ -40,23 +40,29 @@ pub(super) fn describe_measurement(measured: &Measured) -> CheckTexts {
             why: text!("check.beaconNode.whyBlocks"),
             remedy: Some(text!("check.beaconNode.serveBlocks")),
         },
-        Measured::BeaconNode { url, state, unexpected, latency_ms, head_delay_ms, .. } => {
-            CheckTexts {
-                title: text!("check.beaconNode.title"),
-                found: describe_beacon_node(
-                    url.as_deref(),
-                    &beacon_state(*state, *unexpected),
-                    *latency_ms,
-                    *head_delay_ms,
-                ),
-                why: text!("check.beaconNode.why"),
-                remedy: Some(if url.is_some() {
-                    beacon_remedy(*state, *unexpected)
-                } else {
-                    text!("check.beaconNode.choose")
-                }),
-            }
-        }
+        Measured::BeaconNode {
+            url,
+            state,
+            unexpected,
+            address_problem,
+            latency_ms,
+            head_delay_ms,
+            ..
+        } => CheckTexts {
+            title: text!("check.beaconNode.title"),
+            found: describe_beacon_node(
+                url.as_deref(),
+                &beacon_state(*state, *unexpected),
+                *latency_ms,
+                *head_delay_ms,
+            ),
+            why: text!("check.beaconNode.why"),
+            remedy: Some(if url.is_some() {
+                beacon_remedy(*state, *unexpected, *address_problem)
+            } else {
+                text!("check.beaconNode.choose")
+            }),
+        },
         Measured::Reachability { dialed_in, direct, relayed, others, router } => CheckTexts {
             title: text!("check.reachability.title"),
             found: describe_reachability(dialed_in, *direct, *relayed, *others, router),
@@ -195,7 +201,15 @@ pub(crate) fn beacon_state(state: BeaconState, unexpected: Option<UnexpectedResp
 }
 
 /// Advice for a beacon node in this state.
-pub(crate) fn beacon_remedy(state: BeaconState, unexpected: Option<UnexpectedResponse>) -> String {
+pub(crate) fn beacon_remedy(
+    state: BeaconState,
+    unexpected: Option<UnexpectedResponse>,
+    address_problem: Option<AddressProblem>,
+) -> String {
+    if let Some(problem) = address_problem {
+        return problem.remedy() + ".";
+    }
+
     match state {
         BeaconState::Stalled => text!("check.beaconNode.findBlocks"),
         BeaconState::Refusing => text!("check.beaconNode.seeError"),

@@ -1,5 +1,7 @@
 //! Alerts about beacon nodes.
 
+use hearth_api::beacons::AddressProblem;
+
 use super::*;
 
 #[test]
@@ -18,6 +20,18 @@ fn recurring_beacon_outage_has_one_alert() {
     assert!(*at < 100 && *over > 1_200, "{at} to {over}");
     let alert = owner.engine.past().next().unwrap();
     assert!(alert.text.ends_with("This problem keeps coming back."), "{}", alert.text);
+}
+
+#[test]
+fn owner_is_not_told_to_start_a_beacon_node_whose_address_cannot_work() {
+    let mut owner = Owner::with_validators(1);
+    owner.view.beacons[0].state = BeaconState::Silent;
+    owner.view.beacons[0].address_problem = Some(AddressProblem::LocalhostInContainer);
+    (0..20).for_each(|slot| owner.pass_slot(slot, false));
+
+    let alerts = owner.engine.current();
+    let action = alerts[0].action.as_deref().unwrap();
+    assert!(action.contains("localhost is the container itself"), "{action}");
 }
 
 #[test]

@@ -110,6 +110,7 @@ impl Owner {
             head_delay_ms: None,
             last_error: None,
             unexpected: None,
+            address_problem: None,
             blocks_error: None,
             forks_ms: Vec::new(),
         };
