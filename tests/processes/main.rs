@@ -4,6 +4,8 @@
 mod ceremony;
 mod changes;
 mod commands;
+#[cfg(target_os = "linux")]
+mod containers;
 mod end_to_end;
 #[cfg(unix)]
 mod faults;
@@ -17,6 +19,8 @@ mod manual;
 mod replaced;
 mod saved_files;
 mod separate_signer;
+#[cfg(target_os = "linux")]
+mod service_directory;
 mod setup;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test may fail")]

@@ -49,7 +49,7 @@ enum Command {
     /// node needs --wait-for-cluster, which creates its data directory. Ctrl-C stops the node once
     /// it has finished its current duty.
     #[command(after_help = "Examples:\n  \
-        hearth run --wait-for-cluster --data-dir DIR\n  \
+        hearth run --wait-for-cluster --data-dir ~/.local/share/hearth\n  \
         hearth run --data-dir DIR --beacon-node http://127.0.0.1:5052")]
     Run(run::Arguments),
     /// Create or join a cluster, and manage its operators.

@@ -6,6 +6,7 @@
 
 mod choice;
 mod contents;
+mod for_service;
 mod known;
 mod same_command;
 
@@ -19,6 +20,10 @@ use hearth_home::folder::{LOCK, cluster_folders};
 use self::choice::Choice;
 use self::contents::Contents;
 pub(crate) use self::contents::has_node;
+use self::for_service::service_folder;
+pub(crate) use self::for_service::{
+    MisplacedNode, hand_over_to_service, log_misplaced_node, mention_misplaced_node,
+};
 use self::known::user_default;
 pub(crate) use self::known::{KnownNode, nodes_of_home, other_nodes, remember, service_directory};
 use self::same_command::command_line;
@@ -92,7 +97,7 @@ pub(crate) fn refuse_unrelated(directory: &Path) -> anyhow::Result<()> {
         output::plain(&entry)
     );
 
-    let next_step = match (other_nodes(directory).first(), user_default()) {
+    let next_step = match (other_nodes(directory).first(), service_folder()) {
         (Some(node), _) => {
             format!(
                 "{}\nFor a second node, add --data-dir with a new directory.",
@@ -107,9 +112,25 @@ pub(crate) fn refuse_unrelated(directory: &Path) -> anyhow::Result<()> {
     Err(CodedError::new("data_dir_occupied", format!("{reason}\n{next_step}")).into())
 }
 
-/// Where the user can create their first node, if the default directory is used for something else.
-pub(crate) fn replacement_for(directory: &Path) -> Option<PathBuf> {
-    if matches!(Contents::read(directory), Contents::Unrelated(_)) { user_default() } else { None }
+/// The command that starts the node in `directory`, wherever the user pastes it.
+pub(crate) fn start_command(directory: &Path) -> String {
+    let directory = output::argument(&absolute(directory));
+    let command = format!("hearth run --wait-for-cluster --data-dir {directory}");
+    match invocation::state_dir() {
+        Some(state) => format!("{command} --state-dir {}", output::argument(&absolute(state))),
+        None => command,
+    }
+}
+
+/// The command that starts a node for a user who has no cluster yet. `given` is `--data-dir`.
+/// Without it, a new node goes where the service will find it.
+pub(crate) fn first_start_command(given: Option<&Path>) -> String {
+    let default = existing_default();
+    match (given, service_folder()) {
+        (Some(given), _) => start_command(given),
+        (None, Some(usual)) if default.is_vacant() => start_command(&usual),
+        (None, _) => start_command(&default.directory),
+    }
 }
 
 /// The user's command with another data directory, or the option to add if the command can't be
@@ -160,6 +181,12 @@ fn announce_new(directory: &Path) {
     output::stderr_line(format!("Using a new data directory, {}.", display_path(directory)));
     if let Some(node) = other_nodes(directory).first() {
         output::stderr_line(format!("Warning: this is a second node. {}", point_to_existing(node)));
+    } else if let Some(usual) = service_folder() {
+        output::stderr_line(format!(
+            "The service only starts the node in {}. If this one should start at boot, use that \
+             directory instead.",
+            display_path(&usual)
+        ));
     }
 }
 
@@ -318,12 +345,7 @@ pub(crate) fn no_cluster(folder: &Path) -> String {
         return format!("{reason} {}", point_to_existing(node));
     }
 
-    let start = match replacement_for(folder) {
-        Some(usual) => {
-            format!("hearth run --wait-for-cluster --data-dir {}", output::argument(&usual))
-        }
-        None => "hearth run --wait-for-cluster".to_owned(),
-    };
+    let start = first_start_command(invocation::data_dir());
     format!(
         "{reason} If your node is in another directory, point to it with --data-dir. Otherwise, start the \
          node with `{start}`, then use `hearth cluster create` or `hearth cluster join`. To bring a cluster \

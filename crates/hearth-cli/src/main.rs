@@ -15,13 +15,14 @@
 //! safeguards       sudo, accounts, practice, process
 //! input            prompt, secret, keychain, askpass, wallet
 //! output           output, hints, failure, progress, plan_text, words, logging, line_queue
-//! lifecycle        signals, run_again
+//! lifecycle        signals, run_again, container
 //! ```
 
 mod accounts;
 mod askpass;
 mod charon_options;
 mod commands;
+mod container;
 mod conventions;
 mod data_folder;
 mod failure;

@@ -24,7 +24,7 @@ use crate::output;
 #[derive(Args)]
 pub(crate) struct NodeArguments {
     /// The node's data directory. Default: ./hearth if it contains a node, otherwise the directory
-    /// that the app and the service use
+    /// that the app and the service use (~/.local/share/hearth on Linux)
     #[arg(long, global = true, value_name = "DIR", value_parser = path())]
     pub(crate) data_dir: Option<PathBuf>,
     /// Print the result as JSON.

@@ -24,7 +24,7 @@ use crate::output;
 
 /// How long to wait for the service's node to respond. On Windows, the scheduled task pauses for a
 /// minute after a failure.
-const MAX_WAIT: Duration = Duration::from_secs(75);
+pub(crate) const MAX_WAIT: Duration = Duration::from_secs(75);
 /// The time between two requests to start the service. The system ignores one while the service is
 /// still shutting down.
 const START_RETRY_INTERVAL: Duration = Duration::from_secs(2);
@@ -108,7 +108,7 @@ pub(crate) fn print_state() -> anyhow::Result<ExitCode> {
     output::line(match block_on(Service::for_current_user())? {
         Service::On => "on",
         Service::Off => "off",
-        Service::Missing => "missing",
+        Service::Missing | Service::OtherDirectory => "missing",
         Service::Unknown => "unknown",
     });
     Ok(ExitCode::SUCCESS)
@@ -129,7 +129,7 @@ pub(crate) async fn start_service(folder: &Path) -> Result<(), String> {
 }
 
 /// Whether a node is running in this directory. Any error other than `NotRunning` counts as yes.
-async fn responds(folder: &Path) -> bool {
+pub(crate) async fn responds(folder: &Path) -> bool {
     !Client::connect(folder, Role::Cli)
         .await
         .is_err_and(|error| error.code == ErrorCode::NotRunning)
@@ -137,7 +137,7 @@ async fn responds(folder: &Path) -> bool {
 
 /// Whether the arguments of `hearth run` include an option that would be lost if the service ran
 /// the node.
-fn has_options(mut arguments: impl Iterator<Item = OsString>) -> bool {
+pub(crate) fn has_options(mut arguments: impl Iterator<Item = OsString>) -> bool {
     arguments.any(|argument| {
         let argument = argument.to_string_lossy();
         let name = argument.split('=').next().unwrap_or_default();

@@ -16,10 +16,7 @@ fn operators_create_enrs_and_a_definition_that_all_can_compare() {
     work.refuses("create enr --data-dir op2", "already exists and wasn't overwritten");
     work.refuses("enr --data-dir nowhere", "cannot read nowhere/charon-enr-private-key");
     let run = "run --data-dir op2 --no-updates --time-servers off --beacon-node http://127.0.0.1:1";
-    work.refuses(
-        run,
-        "`hearth run --wait-for-cluster --data-dir op2`, then use `hearth cluster create --data-dir op2`",
-    );
+    work.refuses(run, "op2`, then use `hearth cluster create --data-dir op2`");
 
     let plan = format!(
         "create dkg --name evening --output-dir plan --operator-enrs {} --num-validators 2 --network hoodi \

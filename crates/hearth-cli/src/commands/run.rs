@@ -27,7 +27,10 @@ use hearth_update::NextStep;
 use tokio_util::sync::CancellationToken;
 
 use crate::commands::internal::signer::signer_program;
-use crate::data_folder::{data_folder, new_folder, no_cluster, refuse_unrelated};
+use crate::container::Keeper;
+use crate::data_folder::{
+    data_folder, log_misplaced_node, new_folder, no_cluster, refuse_unrelated, start_command,
+};
 use crate::given::{FreeText, path, socket};
 use crate::installation::{export_state_dir, installation};
 use crate::keychain::{place_secret, unlock_when_open};
@@ -38,13 +41,16 @@ use crate::run_again::{path_of_this_program, run_again, this_program};
 use crate::service::{Start, prepare_start};
 use crate::signals::{stop_requested, survive_hangups};
 use crate::verify_options::VerifyArguments;
-use crate::{output, sudo};
+use crate::{container, output, sudo};
 
 /// Options of `hearth run`. They override `settings.toml` in the data directory.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// The node's data directory. Default: ./hearth if it contains a node, otherwise the directory
-    /// that the app and the service use
+    /// The node's data directory. Default: ./hearth
+    ///
+    /// The app and the service use another directory, which is ~/.local/share/hearth on Linux. Name
+    /// that one for a new node, so that the service can start it at boot. Without
+    /// --wait-for-cluster, it's also the default if it contains a node and ./hearth doesn't.
     ///
     /// Each subdirectory of clusters/ holds an additional cluster. Set that cluster's addresses in
     /// its own settings.toml, not with --p2p-tcp-address, --peer or --validator-api-address.
@@ -168,15 +174,45 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         end_with_input();
     }
 
+    if container::has_keeper(&data_dir) {
+        return container::request_start(&data_dir);
+    }
+    if container::is_detected() {
+        return run_in_container(arguments, &data_dir);
+    }
+
     let mode = mode(arguments.kept_running_by.as_deref());
     let Some(start) = prepare_start(&data_dir, mode, arguments.automatic_start)? else {
         // The node has to stay stopped, or the service is running it.
         return Ok(ExitCode::SUCCESS);
     };
 
-    let updates =
-        this_program(path_of_this_program(), &data_dir, arguments.no_updates || arguments.in_demo);
-    with_updates(updates, |control| run_node(arguments, &data_dir, start, control))
+    log_misplaced_node(&data_dir);
+    with_updates(updates(arguments, &data_dir), |control| {
+        run_node(arguments, &data_dir, start, control)
+    })
+}
+
+/// Runs the node until the container is stopped. While its owner has stopped the node, this waits,
+/// so that the container's restart policy has nothing to undo.
+fn run_in_container(arguments: &Arguments, data_dir: &Path) -> anyhow::Result<ExitCode> {
+    let keeper = Keeper::new(data_dir);
+    let mut start = Start { is_automatic: true, is_signed_in: false };
+    loop {
+        let mut stop_signal = CancellationToken::new();
+        let code = with_updates(updates(arguments, data_dir), |control| {
+            stop_signal = control.stop.clone();
+            run_node(arguments, data_dir, start, control)
+        })?;
+        if stop_signal.is_cancelled() || !keeper.wait_for_start(&start_command(data_dir))? {
+            return Ok(code);
+        }
+        start.is_automatic = false;
+    }
+}
+
+fn updates(arguments: &Arguments, data_dir: &Path) -> Option<Updates> {
+    this_program(path_of_this_program(), data_dir, arguments.no_updates || arguments.in_demo)
 }
 
 fn choose_data_dir(arguments: &Arguments) -> anyhow::Result<PathBuf> {
@@ -439,6 +475,8 @@ fn mode(kept_running_by: Option<&str>) -> Mode {
     match kept_running_by {
         Some("system") => Mode::AlwaysOn,
         Some("session") => Mode::WhileSignedIn,
+        // A container may have a terminal too, and its restart policy isn't visible from inside.
+        _ if container::is_detected() => Mode::Unknown,
         _ if std::io::stderr().is_terminal() => Mode::Foreground,
         _ => Mode::Unknown,
     }

@@ -99,6 +99,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 output::line(conditions(&view, now_ms()));
             }
         }
+        crate::data_folder::mention_misplaced_node(&arguments.node.folder()).await;
         Ok(exit_code(&view))
     })
 }

@@ -8,15 +8,22 @@ use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::commands::{StatusRequest, StopReply, StopRequest};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::view::Mode;
 
+use crate::data_folder::start_command;
 use crate::node::{NodeArguments, mention_running_nodes, run_node_command};
-use crate::output;
 use crate::output::print_json;
 use crate::prompt::ask_to_confirm;
 use crate::words::{duty, now_ms};
+use crate::{container, output};
 
 /// How long to wait for the node to exit, on top of the time that it says it needs.
 const MAX_WAIT: Duration = Duration::from_secs(15);
+
+const UNKNOWN_STARTER: &str = "Warning: Hearth can't tell what started this node. If a container \
+    or your own service restarts it automatically, this command won't keep it off. Stop it there \
+    too, for example with `docker stop` or `systemctl disable --now`, before you use its key \
+    shares anywhere else.";
 
 /// Options of `hearth stop`.
 #[derive(Args)]
@@ -37,11 +44,19 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
         // Without `confirmed`, the node only describes what would happen.
         let preview = node.stop(StopRequest { confirmed: false }).await?;
+        let view = node.status(StatusRequest {}).await?;
         if !arguments.node.json {
-            let view = node.status(StatusRequest {}).await?;
             let restart = view.restart_advice(now_ms());
             let lines = [Some(preview.consequence.as_str()), restart].into_iter().flatten();
             lines.filter(|line| !line.is_empty()).for_each(output::line);
+        }
+
+        // Warn before the stop, because this command ends with the node if they share a container.
+        let folder = arguments.node.folder();
+        let has_keeper = container::has_keeper(&folder);
+        let may_be_undone = view.node.mode == Mode::Unknown && !has_keeper;
+        if may_be_undone && !arguments.temporary {
+            output::stderr_line(UNKNOWN_STARTER);
         }
 
         if !arguments.yes && !ask_to_confirm("Stop this node? Type yes to stop it:", "yes") {
@@ -58,16 +73,24 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
         wait_for_the_end(node, &reply).await?;
         if arguments.temporary {
-            hearth_monitor::lifetime::allow_start(&arguments.node.folder());
+            hearth_monitor::lifetime::allow_start(&folder);
         }
 
         if !arguments.node.json {
-            output::line(format!(
-                "Stopped. To start it again, run `{}`.",
-                arguments.node.command("hearth run --wait-for-cluster")
-            ));
+            let start = start_command(&folder);
+            output::line(if has_keeper {
+                let until = if arguments.temporary { "until" } else { "even if" };
+                format!(
+                    "Stopped. The container keeps running, and the node stays off {until} the \
+                     container restarts. To start it again, run `{start}` in the container."
+                )
+            } else if may_be_undone {
+                format!("Stopped, unless something restarts it. To start it again, run `{start}`.")
+            } else {
+                format!("Stopped. To start it again, run `{start}`.")
+            });
         }
-        mention_running_nodes(&arguments.node.folder());
+        mention_running_nodes(&folder);
         Ok(ExitCode::SUCCESS)
     })
 }

@@ -39,11 +39,21 @@ pub(crate) struct KnownNode {
 /// The user's nodes other than the one in `directory`, the running ones first. Demos and practice
 /// runs don't count.
 pub(crate) fn other_nodes(directory: &Path) -> Vec<KnownNode> {
+    let mut candidates = own_candidates();
+    candidates.extend(accounts::users().iter().flat_map(|user| candidates_of_home(&user.home)));
+    nodes_among(candidates, Some(directory))
+}
+
+/// Like [`other_nodes`], but doesn't look in other users' home directories.
+pub(super) fn own_nodes(directory: &Path) -> Vec<KnownNode> {
+    nodes_among(own_candidates(), Some(directory))
+}
+
+fn own_candidates() -> Vec<PathBuf> {
     let mut candidates = Vec::from_iter(user_default());
     candidates.extend(std::env::home_dir().iter().flat_map(|home| usual_places(home)));
     candidates.extend(listed_in(&state_folder()));
-    candidates.extend(accounts::users().iter().flat_map(|user| candidates_of_home(&user.home)));
-    nodes_among(candidates, Some(directory))
+    candidates
 }
 
 /// The nodes of the user with this home directory, the running ones first.
@@ -131,7 +141,7 @@ fn nodes_among(candidates: Vec<PathBuf>, except: Option<&Path>) -> Vec<KnownNode
 }
 
 /// Whether the node belongs to a demo or a practice run.
-fn is_simulated(directory: &Path) -> bool {
+pub(super) fn is_simulated(directory: &Path) -> bool {
     if directory.iter().any(|name| name.to_string_lossy().starts_with(DEMO_PREFIX)) {
         return true;
     }
@@ -144,7 +154,7 @@ fn is_simulated(directory: &Path) -> bool {
 
 /// Checks whether a node is running by connecting to its socket. Testing its lock instead could
 /// keep a node from starting.
-fn is_running(directory: &Path) -> bool {
+pub(super) fn is_running(directory: &Path) -> bool {
     let probe = async {
         matches!(tokio::time::timeout(PROBE_TIMEOUT, open_socket(directory)).await, Ok(Ok(_)))
     };

@@ -10,11 +10,11 @@ use hearth_monitor::lifetime::{Service, StopReason, stop_reason};
 use hearth_text::text;
 
 use crate::data_folder::{
-    KnownNode, absolute, display_path, has_node, other_nodes, replacement_for, retry_with,
-    status_command,
+    KnownNode, MisplacedNode, absolute, display_path, first_start_command, has_node, other_nodes,
+    retry_with, start_command, status_command,
 };
 use crate::node::{NodeArguments, log_file};
-use crate::output;
+use crate::{container, output};
 
 /// Fills in a `NotRunning` error. The directory may be a subdirectory of a node, or it may hold a
 /// node that's stopped, one that has never run, or none at all.
@@ -49,7 +49,11 @@ pub(super) async fn explain(error: UiError, node: &NodeArguments) -> UiError {
     } else {
         return missing(error, node, &others, command_for);
     };
-    with_running_nodes(error, &others, command_for)
+    let mut error = with_running_nodes(error, &others, command_for);
+    if let Some(misplaced) = MisplacedNode::find(&folder) {
+        error.remedy = format!("{}\n  {}", error.remedy, misplaced.explain().await);
+    }
+    error
 }
 
 /// Tells the user about their other nodes that are still running. Call it after saying that a node
@@ -79,10 +83,12 @@ fn enclosing_node(folder: &Path) -> Option<PathBuf> {
 /// The error for a node that has run before, or that the service should be running.
 fn stopped(error: UiError, node: &NodeArguments, service: Service) -> UiError {
     let folder = node.socket_folder();
-    let start = node.command("hearth run --wait-for-cluster");
+    let start = start_command(&folder);
     let remedy = match stop_reason(&folder) {
         Some(StopReason::Export) => text!("error.stopped.exported"),
         None if service == Service::On => text!("error.stopped.service", start),
+        _ if container::has_keeper(&folder) => text!("error.stopped.inContainer", start),
+        _ if container::is_detected() => text!("error.stopped.container", start),
         Some(StopReason::Owner) | None => text!("error.stopped.start", start),
     };
     let log = match service.journal_command() {
@@ -103,7 +109,7 @@ fn stopped(error: UiError, node: &NodeArguments, service: Service) -> UiError {
 /// The error for a directory that was just restored, imported or prepared.
 fn never_started(error: UiError, node: &NodeArguments) -> UiError {
     let folder = node.socket_folder();
-    let mut remedy = format!("Start the node: {}", node.command("hearth run --wait-for-cluster"));
+    let mut remedy = format!("Start the node: {}", start_command(&folder));
     if cluster_folders(&folder).is_ok_and(|clusters| !clusters.is_empty()) {
         remedy += "\n  First make sure that nothing else is running with its key shares, or you could be slashed.";
     }
@@ -133,12 +139,7 @@ fn missing(
         };
     }
 
-    let start = match replacement_for(&node.socket_folder()) {
-        Some(usual) => {
-            format!("hearth run --wait-for-cluster --data-dir {}", output::argument(&usual))
-        }
-        None => node.command("hearth run --wait-for-cluster"),
-    };
+    let start = first_start_command(node.data_dir.as_deref());
     let remedy = format!(
         "If you already have a node, add --data-dir with its directory.\n  Start the node: {start}"
     );
@@ -210,7 +211,7 @@ mod tests {
         let node = NodeArguments { data_dir: Some("typo".into()), json: false };
         let remedy =
             |others: &[KnownNode]| missing(not_running(), &node, others, status_command).remedy;
-        assert!(remedy(&[]).contains("hearth run --wait-for-cluster --data-dir typo"));
+        assert!(remedy(&[]).contains(&start_command(Path::new("typo"))));
 
         for is_running in [true, false] {
             let remedy = remedy(&[known("/srv/node", is_running)]);

@@ -8,8 +8,18 @@ use textwrap::{Options, WordSeparator, WordSplitter, core::display_width};
 /// area.
 const GLUE: &str = "\u{e000}";
 /// Other programs that messages suggest. Their commands run to the end of the line.
-const OTHER_PROGRAMS: [&str; 8] =
-    ["sudo ", "ssh ", "docker ", "journalctl ", "systemctl ", "launchctl ", "curl ", "chown "];
+const OTHER_PROGRAMS: [&str; 10] = [
+    "sudo ",
+    "ssh ",
+    "docker ",
+    "journalctl ",
+    "systemctl ",
+    "launchctl ",
+    "curl ",
+    "chown ",
+    "mv ",
+    "mkdir ",
+];
 
 /// Wraps at spaces, so that keys, links and paths stay whole. `commands` are byte ranges that stay
 /// on one line.

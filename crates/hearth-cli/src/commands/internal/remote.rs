@@ -73,7 +73,9 @@ impl Server {
         let service = match lifetime::Service::for_current_user().await {
             lifetime::Service::On => Service::On,
             lifetime::Service::Off => Service::Off,
-            lifetime::Service::Missing | lifetime::Service::Unknown => Service::Missing,
+            lifetime::Service::Missing
+            | lifetime::Service::OtherDirectory
+            | lifetime::Service::Unknown => Service::Missing,
         };
         let stop_reason = lifetime::stop_reason(&self.folder).map(|reason| match reason {
             lifetime::StopReason::Owner => StopReason::Owner,

@@ -9,6 +9,7 @@ use hearth_monitor::lifetime::Service;
 use hearth_text::text;
 
 use crate::commands::config::settings::skip_command;
+use crate::{container, data_folder, invocation};
 
 const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
 
@@ -86,6 +87,14 @@ fn start_at_boot(service: Service) -> String {
             format!("To have the service take over this node, using the settings in its file: {command}")
         }
         None if service == Service::On => text!("check.reboot.moveKey"),
+        None if container::is_detected() => {
+            "A container starts at boot if Docker does and it has a restart policy, as in Hearth's \
+             Compose files."
+                .to_owned()
+        }
+        None if service == Service::OtherDirectory => {
+            data_folder::hand_over_to_service(&data_folder::node_folder(invocation::data_dir()))
+        }
         None => {
             "Install the Hearth package, which includes a service, or start this node from your own service \
              manager."

@@ -33,7 +33,9 @@ impl RebootCheck {
             (Service::On, _) => AfterReboot::AtBoot,
             (_, Some(unit)) => unit.after_reboot().await,
             (Service::Unknown, None) => AfterReboot::Unknown,
-            (Service::Off | Service::Missing, None) => self.without_service().await,
+            (Service::Off | Service::Missing | Service::OtherDirectory, None) => {
+                self.without_service().await
+            }
         };
 
         // A node that starts before the user signs in can't read a secret from their keychain.
@@ -49,14 +51,12 @@ impl RebootCheck {
 
     /// The result for a node that no system service starts.
     async fn without_service(&self) -> AfterReboot {
-        // In a container, the node is process 1, and can't see whether the container is restarted.
-        let is_container = std::process::id() == 1;
         match self.mode {
             Mode::WhileSignedIn if app_starts_at_sign_in().await => AfterReboot::AtSignIn,
             Mode::WhileSignedIn => AfterReboot::Never,
-            Mode::Foreground if !is_container => AfterReboot::Never,
+            Mode::Foreground => AfterReboot::Never,
             Mode::Unknown if is_in_login_session() => AfterReboot::Never,
-            Mode::Foreground | Mode::Unknown | Mode::AlwaysOn => AfterReboot::Unknown,
+            Mode::Unknown | Mode::AlwaysOn => AfterReboot::Unknown,
         }
     }
 }

@@ -22,6 +22,8 @@ pub enum Service {
     Off,
     /// There is no such service.
     Missing,
+    /// The service is installed, but runs another data directory than the one in question.
+    OtherDirectory,
     /// The system didn't report the service's state.
     Unknown,
 }
@@ -72,7 +74,7 @@ impl Service {
     }
 
     /// Returns the state of the service for this data directory. A user's service only runs one
-    /// directory, so it's `Missing` for any other.
+    /// directory, so it's `OtherDirectory` for any other.
     pub async fn for_data_folder(folder: &Path) -> Self {
         let service = Self::for_current_user().await;
         if service == Self::Missing {
@@ -81,7 +83,9 @@ impl Service {
 
         let canonical = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
         match service_folder().await {
-            Some(served_folder) if canonical(&served_folder) != canonical(folder) => Self::Missing,
+            Some(served_folder) if canonical(&served_folder) != canonical(folder) => {
+                Self::OtherDirectory
+            }
             None if service == Self::On => Self::Unknown,
             _ => service,
         }
@@ -105,6 +109,17 @@ impl Service {
             let unit = quote(System::Linux, &unit_name());
             format!("hearth prepare-service && sudo systemctl enable --now {unit}")
         })
+    }
+
+    /// The command that stops the systemd units of both the node and its Ethereum clients.
+    pub fn stop_command() -> Option<String> {
+        if System::THIS != System::Linux {
+            return None;
+        }
+
+        let [node, clients] = [unit_name(), format!("hearth-clients@{}.service", user())]
+            .map(|unit| quote(System::Linux, &unit));
+        Some(format!("sudo systemctl stop {node} {clients}"))
     }
 
     /// Asks the system to start the service, which normally needs no administrator. Does nothing if

@@ -19,7 +19,7 @@ const NODE_KEY: &str = "charon-enr-private-key";
 /// Options of `hearth charon create enr`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Your node's data directory, which is created if it doesn't exist. Default: hearth
+    /// Your node's data directory, which is created if it doesn't exist. Default: ./hearth
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
 }

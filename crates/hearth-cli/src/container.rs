@@ -1,0 +1,135 @@
+//! Keeps a stopped node stopped in a container, whatever the container's restart policy is.
+//!
+//! A container that exits may be restarted, and the new process can't tell that from a start by its
+//! owner. So in a container, every start counts as automatic, and the process of a stopped node
+//! waits instead of exiting. That process is the node's *keeper*. The owner starts the node with a
+//! second `hearth run` in the same container, which passes the request on to the keeper.
+//!
+//! The two meet at a file that the keeper holds locked. It's in the state directory, because the
+//! data directory may be moved or replaced while the node is stopped.
+
+use std::fs::{File, TryLockError};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use hearth_home::Installation;
+use hearth_monitor::lifetime::stop_reason;
+
+use crate::installation::{absolute, state_folder};
+use crate::output;
+use crate::service::{MAX_WAIT, block_on, has_options, responds};
+use crate::signals::stop_requested;
+
+/// How often the keeper looks for a request, and how often the owner's command repeats it.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Whether this process runs in Hearth's image, or is the main process of another container.
+pub(crate) fn is_detected() -> bool {
+    std::env::var("HEARTH_KEPT_RUNNING_BY").is_ok_and(|by| by == "container")
+        || std::process::id() == 1
+}
+
+/// Whether a process in this container keeps the node in `folder`, running or stopped.
+pub(crate) fn has_keeper(folder: &Path) -> bool {
+    File::open(request_path(folder))
+        .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+/// This process's role as the keeper of a node.
+pub(crate) struct Keeper {
+    path: PathBuf,
+    /// Locked for as long as this process lives. Any content is a request to start. Duties don't
+    /// need this file, so an error only matters once the node has stopped.
+    requests: io::Result<File>,
+}
+
+impl Keeper {
+    pub(crate) fn new(folder: &Path) -> Self {
+        let path = request_path(folder);
+        let requests = Installation::create_private_folder(path.parent()).and_then(|()| {
+            let file = File::create(&path)?;
+            file.lock()?;
+            Ok(file)
+        });
+        Self { path, requests }
+    }
+
+    /// Waits until the owner starts the node. Returns `false` if the container is stopped first.
+    pub(crate) fn wait_for_start(&self, start_command: &str) -> anyhow::Result<bool> {
+        let failure =
+            || format!("the node stays stopped, because {} is unusable", self.path.display());
+        let requests = match &self.requests {
+            Ok(file) => file,
+            Err(error) => anyhow::bail!("{}: {error}", failure()),
+        };
+        // A request from before the stop must not undo it.
+        requests.set_len(0).with_context(failure)?;
+
+        let requested = async {
+            let remedy = format!("to start it, run this in the container: {start_command}");
+            tracing::info!(%remedy, "node is stopped, container keeps running");
+            while !requests.metadata().is_ok_and(|file| file.len() > 0) {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+        };
+        Ok(block_on(async {
+            tokio::select! {
+                biased;
+                () = stop_requested() => false,
+                () = requested => true,
+            }
+        })?)
+    }
+}
+
+impl Drop for Keeper {
+    fn drop(&mut self) {
+        let _harmless_if_left = std::fs::remove_file(&self.path);
+    }
+}
+
+/// `hearth run` for a node that has a keeper: asks the keeper to start it, and waits until it
+/// responds.
+pub(crate) fn request_start(folder: &Path) -> anyhow::Result<ExitCode> {
+    ensure!(
+        !block_on(responds(folder))?,
+        "the node is already running in this container. To check on it: hearth status"
+    );
+    // The keeper was found through the state directory, so it has the same one.
+    let arguments = std::env::args_os().skip(2);
+    ensure!(
+        !has_options(arguments.filter(|word| !word.to_string_lossy().starts_with("--state-dir"))),
+        "the container starts the node with its own options, so yours would be lost. Put them in \
+         settings.toml or the Compose file, then run: hearth run"
+    );
+    if let Some(reason) = stop_reason(folder) {
+        reason.warn_of_start();
+    }
+
+    // Repeat the request, because the keeper drops those that arrive while the node shuts down.
+    let started = async {
+        while !responds(folder).await {
+            File::options().write(true).open(request_path(folder))?.write_all(b"start\n")?;
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        io::Result::Ok(())
+    };
+    block_on(async { tokio::time::timeout(MAX_WAIT, started).await })?
+        .unwrap_or_else(|late| Err(late.into()))
+        .context("the node didn't start. To see why, run this on the host: docker compose logs")?;
+
+    output::line("The container is running your node again. To check on it: hearth status");
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The file for requests to the keeper of `folder`. Its name depends on the PID namespace, so that
+/// a second container with the same volumes, as in a rolling update, never counts as the owner.
+fn request_path(folder: &Path) -> PathBuf {
+    let mut hasher = DefaultHasher::new();
+    (std::fs::read_link("/proc/self/ns/pid").ok(), absolute(folder)).hash(&mut hasher);
+    state_folder().join(format!("container-{:016x}.lock", hasher.finish()))
+}
