@@ -40,9 +40,10 @@ use crate::ssv_world;
 /// `terminal#backup`.
 const TERMINAL: &str = "terminal";
 /// Pages that begin from nothing. Each has its own test.
-const FROM_NOTHING: [&str; 11] = [
+const FROM_NOTHING: [&str; 12] = [
     "charon",
     "configuration",
+    "docker",
     "eth-docker-and-dappnode",
     "servers",
     "ssv",
@@ -130,6 +131,19 @@ async fn servers_starts_a_node_without_a_cluster() {
     let is_ready =
         |view: &NodeView| view.beacons.iter().any(|beacon| beacon.state == BeaconState::Ready);
     wait_for_view(&mut window, "the saved beacon node", is_ready).await;
+}
+
+/// `containers.rs` covers stopping and starting.
+#[test]
+fn docker_starts_the_command_of_the_compose_file() {
+    let compose = fs::read_to_string(workspace().join("installers/container/compose.yml")).unwrap();
+    let command = compose.lines().find_map(|line| line.trim().strip_prefix("command: ")).unwrap();
+    let user = User::new();
+    let mut node = user.start(&format!("hearth {command}"));
+    node.wait_for("no cluster yet");
+
+    let status = output_text(&user.run(&first_command("docker")));
+    assert!(status.contains("Next step"), "{status}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
