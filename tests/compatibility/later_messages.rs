@@ -19,7 +19,7 @@ use hearth_obol::wire::fee_recipient::FeeRecipientVotes;
 use hearth_obol::wire::key_shares::Challenge;
 use hearth_obol::wire::notes::{Note, Notes};
 use hearth_obol::wire::seen_note::{SeenHour, SeenNote};
-use hearth_obol::wire::state_note::StateNote;
+use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_obol::wire::switch::{OldCluster, SignedSwitch, encode_switch_request, old_lock_in};
 use hearth_obol::wire::{ChainAccess, PeerInfo};
 use hearth_testkit::{chain_spec, operator};
@@ -119,6 +119,7 @@ fn about() -> AboutNote {
 fn state() -> StateNote {
     StateNote {
         newest_fork: None,
+        execution_client: ExecutionState::Unknown,
         program: Some(("0.2.0".into(), NOW)),
         alerts: Some(vec![("no_backup".into(), 2)]),
         checks: Some([9, 1, 2, 3]),

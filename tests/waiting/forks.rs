@@ -178,7 +178,7 @@ async fn lose_the_key(cluster: &mut TestCluster) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
-async fn operator_with_an_old_beacon_node_is_warned_and_the_others_see_it() {
+async fn operators_with_an_old_beacon_node_or_execution_client_are_warned_and_the_others_see_it() {
     let mut cluster = plan().keys(Vec::new()).create().await;
     let mut updated = Chain::new(cluster.chain.lock().spec().clone(), Vec::new());
     change_forks(&mut updated, |forks| forks.push(fork(ForkName::Gloas, Epoch::new(100_000))));
@@ -189,11 +189,22 @@ async fn operator_with_an_old_beacon_node_is_warned_and_the_others_see_it() {
             .expect("written");
     }
     let [old, new] = [cluster.url.clone(), updated.url()];
-    cluster.start_at(|number| if number == 1 { &old } else { &new }, |_, _| {});
+    // Operator 1 has updated neither client, operator 2 both, and operator 3 only its beacon node.
+    let execution_url = updated.execution_url();
+    let old_execution_url = execution_url.replace(&new, &old);
+    cluster.start_at(
+        |number| if number == 1 { &old } else { &new },
+        |number, command| {
+            let url = if number == 2 { &execution_url } else { &old_execution_url };
+            command.args(["--execution-client", url]);
+        },
+    );
 
     for (operator, code, severity, name) in [
         (1, "fork_missing", Severity::Critical, "operator 3"),
-        (2, "operators_lack_fork", Severity::Info, "operator 1"),
+        (3, "fork_missing", Severity::Critical, "not on your execution client"),
+        (3, "operators_lack_fork", Severity::Info, "operator 1"),
+        (2, "operators_lack_fork", Severity::Critical, "operator 3"),
     ] {
         let mut window = cluster.window(operator).await;
         let has_alert = |view: &NodeView| {
@@ -203,6 +214,9 @@ async fn operator_with_an_old_beacon_node_is_warned_and_the_others_see_it() {
         };
         wait_for_view(&mut window, code, has_alert).await;
     }
+
+    let is_ready = |view: &NodeView| view.execution_readiness().is_some_and(|it| it.is_ready());
+    wait_for_view(&mut cluster.window(2).await, "a ready execution client", is_ready).await;
 }
 
 /// Runs a cluster of this network. Returns the number of its attestations in blocks before Gloas

@@ -4,9 +4,11 @@
 use hearth_api::clients::ClientExit;
 use hearth_text::text;
 
-/// A cause of failure that lies with the computer, and not with the client.
+/// A cause of failure that lies with the computer or the command line, and not with the client.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum LocalCause {
+    /// The client doesn't accept an option or its value, for example in a new major version.
+    RejectedOption,
     /// The disk is mounted with `noexec`.
     NoExec,
     /// Windows' antivirus or a policy has blocked the binary.
@@ -60,10 +62,30 @@ const KILL_STATUSES: [(LocalCause, &[&str]); 4] = [
     (LocalCause::ResourceLimit, &["sigxcpu", "sigxfsz"]),
 ];
 
+/// How command-line parsers reject an option or its value, in lowercase.
+const OPTION_SIGNS: &[&str] = &[
+    // Go's `flag`: Geth, Erigon and Prysm.
+    "flag provided but not defined",
+    "\" for flag -",
+    // clap: Reth, Lighthouse and Grandine.
+    "unexpected argument '",
+    "' for '--",
+    // picocli: Besu and Teku.
+    "unknown option",
+    "invalid value for option",
+    // yargs: Lodestar.
+    "unknown argument",
+    ", choices: ",
+    // Nimbus and Nethermind.
+    "unrecognized option",
+    "unrecognized command or argument",
+];
+
 /// Fragments of error messages from the operating systems and from Go, Rust, Java, .NET and
 /// Node.js, in lowercase. The first match wins. Windows translates its messages, so its error
 /// numbers are listed too.
-const SIGNS: [(LocalCause, &[&str]); 13] = [
+const SIGNS: [(LocalCause, &[&str]); 14] = [
+    (LocalCause::RejectedOption, OPTION_SIGNS),
     (LocalCause::NoExec, &["noexec", "failed to map segment"]),
     (LocalCause::Blocked, &["(os error 225)", "(os error 1260)", "(os error 4551)"]),
     (
@@ -156,6 +178,7 @@ impl LocalCause {
 
     pub(crate) fn advice(self) -> String {
         match self {
+            Self::RejectedOption => text!("clients.cause.option"),
             Self::NoExec => text!("clients.cause.noExec"),
             Self::Blocked => text!("clients.cause.blocked"),
             Self::Library if cfg!(windows) => text!("clients.cause.libraryOfWindows"),
@@ -217,7 +240,7 @@ pub(crate) fn telling_lines(mut lines: Vec<String>) -> Vec<String> {
 fn is_fatal(line: &str) -> bool {
     let line = line.to_lowercase();
     let has = |marks: &[&str]| marks.iter().any(|mark| line.contains(mark));
-    has(&["exception", "caused by", "fatal", "panic", "crit", "error:"])
+    (has(&["exception", "caused by", "fatal", "panic", "crit", "error:"]) || has(OPTION_SIGNS))
         && !has(&["warn", "info", "debug"])
 }
 
@@ -260,7 +283,12 @@ mod tests {
             ("mkdir /mnt/ssd/data: read-only file system", Some(DiskFailure), false),
             ("proxyconnect tcp: dial tcp: lookup gate: no such host", Some(Proxy), false),
             ("x509: certificate has expired or is not yet valid", Some(Clock), false),
-            ("flag provided but not defined: -cache", None, true),
+            ("flag provided but not defined: -cache", Some(RejectedOption), true),
+            ("invalid value \"x\" for flag -port: parse error", Some(RejectedOption), true),
+            ("error: unexpected argument '--http' found", Some(RejectedOption), true),
+            ("✖ Unknown arguments: port6, quicPort6", Some(RejectedOption), true),
+            ("Argument: logFormat, Given: \"x\", Choices: \"json\"", Some(RejectedOption), true),
+            ("Fatal: invalid value in the database", None, true),
         ] {
             assert_eq!(LocalCause::find(lines), cause, "{lines}");
             assert_eq!(another_may_start(lines), another_helps, "{lines}");
@@ -305,6 +333,7 @@ mod tests {
         for (first, expected) in [
             ([end, cause], Some(Port)),
             ([cause, end], None),
+            ([end, "Unknown option: '--nat-method=NONE'"], Some(RejectedOption)),
             ([end, "WARN UPnP error: address already in use"], None),
         ] {
             let log = first

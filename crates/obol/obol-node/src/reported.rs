@@ -7,7 +7,8 @@
 use std::collections::BTreeSet;
 
 use hearth_api::disclosure::{NodeCondition, NodeFact, ReportedFact};
-use hearth_obol::wire::state_note::StateNote;
+use hearth_monitor::status::ReportedState;
+use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_status::utc_date;
 use hearth_text::text;
 use hearth_types::{OperatorIndex, UnixMillis};
@@ -61,9 +62,18 @@ pub(crate) fn describe_condition(
         NodeFact::BeaconNodes => {
             let (usable, all) = state.beacon_nodes?;
             let working = text!("factText.beaconNodes", usable, all);
-            Some(match state.newest_fork {
-                Some(start) => text!("factText.newestFork", working, date = utc_date(start.get())),
-                None => working,
+            let date = |start: UnixMillis| utc_date(start.get());
+            Some(match (state.execution_client, state.newest_fork) {
+                (ExecutionState::Outdated { beacon_fork }, _) => {
+                    text!("factText.executionOutdated", working, date = date(beacon_fork))
+                }
+                (ExecutionState::Ready, Some(start)) => {
+                    text!("factText.newestFork", working, date = date(start))
+                }
+                (ExecutionState::Unknown, Some(start)) => {
+                    text!("factText.executionUnknown", working, date = date(start))
+                }
+                (_, None) => working,
             })
         }
         NodeFact::Disk => state.disk_full_in_days.map(|days| match days {
@@ -154,6 +164,18 @@ pub(crate) fn node_condition(
     Some(NodeCondition { at_ms: at.get(), facts, unseen, backup_tested, newest_fork_ms })
 }
 
+/// Like [`node_condition`], with the rest of what the view shows of a report.
+pub(crate) fn reported_state(
+    state: &StateNote,
+    at: UnixMillis,
+    now: UnixMillis,
+) -> Option<ReportedState> {
+    Some(ReportedState {
+        condition: node_condition(state, at, now)?,
+        beacon_only_fork_ms: state.execution_client.beacon_only_fork_ms(),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use hearth_api::diversity::{Dependency, DependencySource, KnownDependency};
@@ -197,6 +219,29 @@ mod tests {
     }
 
     #[test]
+    fn operator_is_not_called_ready_unless_its_execution_client_is() {
+        let outdated = ExecutionState::Outdated { beacon_fork: NOW.saturating_add(DAY_MS) };
+        for (execution_client, expected) in [
+            (
+                ExecutionState::Unknown,
+                "1 of 1 working, with network upgrades up to 1970-04-11 00:00 UTC, but the execution client's are unknown",
+            ),
+            (
+                outdated,
+                "1 of 1 working, but the execution client isn't ready for the network upgrade on 1970-04-12 00:00 UTC",
+            ),
+        ] {
+            let state = StateNote {
+                beacon_nodes: Some((1, 1)),
+                newest_fork: Some(NOW),
+                execution_client,
+                ..StateNote::default()
+            };
+            assert_eq!(texts(&state), [expected]);
+        }
+    }
+
+    #[test]
     fn condition_has_only_the_reported_facts() {
         let ago = |days: u64| NOW.saturating_sub(days * DAY_MS);
         let well = StateNote {
@@ -205,6 +250,7 @@ mod tests {
             checks: Some([9, 0, 1, 0]),
             beacon_nodes: Some((2, 2)),
             newest_fork: Some(NOW),
+            execution_client: ExecutionState::Ready,
             disk_full_in_days: Some(None),
             backup: Some((Some(ago(3)), Some(ago(1)))),
             unseen: Some(Vec::new()),

@@ -53,6 +53,7 @@ mod beacon_search;
 mod clients;
 mod cluster_handles;
 mod control;
+mod execution_forks;
 mod fork_restart;
 mod guide;
 mod heap;

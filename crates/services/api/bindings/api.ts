@@ -405,7 +405,7 @@ export type AlertKind = { "code": "not_signing",
   proposes: boolean, } | { "code": "fork_missing",
   /** Start of the upgrade. */
   from_ms: number,
-  /** Says where that date came from and which beacon nodes are affected, in whole sentences. */
+  /** Says where that date came from and which clients are affected, in whole sentences. */
   reason: string, } | { "code": "operators_lack_fork",
   /** Start of the upgrade. */
   from_ms: number,
@@ -1031,6 +1031,8 @@ export type ClientsView = {
   folder: string,
   /** Address of the beacon API. */
   beacon_node: string,
+  /** Address of the execution client's JSON-RPC API, while that client is running. */
+  execution_client?: string,
   /** Free space on that disk. */
   free_gib: number | null,
   /** Days until Hearth stops the clients for lack of disk space. `None` if that's unknown or more
@@ -1869,6 +1871,18 @@ export type Effectiveness = {
 
 export type ErrorCode = "not_running" | "not_trusted" | "node_too_old" | "program_too_old" | "connection_lost" | "timed_out" | "unknown_command" | "bad_request" | "value_refused" | "not_allowed" | "busy" | "too_much" | "not_ready" | "unreadable" | "unwritable" | "file_refused" | "not_delivered" | "internal";
 
+export type ExecutionReadiness = {
+  /** The start of the beacon nodes' newest fork at the time of the check. */
+  newest_fork_ms: number,
+  /** The start of the first fork that one of the `outdated` clients lacks. */
+  missing_fork_ms: number | null,
+  /** Clients that have the newest fork, and any upcoming fork before it. */
+  ready: Array<string>,
+  /** Clients that lack one of those forks. */
+  outdated: Array<string>,
+  /** Clients that gave no conclusive response, or that are on another network. */
+  unknown: Array<string>, };
+
 export type ExitDetail = {
   /** Numbers of the operators that have signed the exit. */
   operators: Array<number>,
@@ -2661,6 +2675,8 @@ export type NodeInfo = {
   updates: UpdatesView,
   /** Ethereum clients that Hearth runs; `None` if it runs none. */
   clients: ClientsView | null,
+  /** The latest check of the execution clients' fork schedules. `None` before the first one. */
+  execution_readiness?: ExecutionReadiness,
   /** The SSV operator that the node runs, if any. */
   ssv_operator?: SsvOperatorView,
   /** Transactions that change the stake. */
@@ -2969,6 +2985,9 @@ export type OperatorStatus = {
   misfit: string | null,
   /** The condition that the operator's node reports. `None` if it reports none, as with Charon. */
   condition: NodeCondition | null,
+  /** The start of the newest fork on the operator's beacon nodes, if it reports that its execution
+ * client is outdated. Its condition then names an earlier fork, which both clients have. */
+  beacon_only_fork_ms?: number,
   /** When the operator last signed two conflicting messages for one duty. */
   contradicted_ms: number | null,
   /** The clients and infrastructure that the operator's node depends on, as far as they are

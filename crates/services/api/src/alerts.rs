@@ -469,14 +469,14 @@ pub enum AlertKind {
         /// Whether enough operators use the same block format to propose blocks.
         proposes: bool,
     },
-    /// One of this node's beacon nodes doesn't have an upcoming network upgrade.
+    /// One of this node's Ethereum clients doesn't have a network upgrade, or can't be checked.
     ForkMissing {
         /// Start of the upgrade.
         from_ms: u64,
-        /// Says where that date came from and which beacon nodes are affected, in whole sentences.
+        /// Says where that date came from and which clients are affected, in whole sentences.
         reason: String,
     },
-    /// Other operators report beacon nodes that lack a network upgrade.
+    /// Other operators report Ethereum clients that lack a network upgrade.
     OperatorsLackFork {
         /// Start of the upgrade.
         from_ms: u64,

@@ -48,6 +48,10 @@ pub struct ClientsView {
     pub folder: String,
     /// Address of the beacon API.
     pub beacon_node: String,
+    /// Address of the execution client's JSON-RPC API, while that client is running.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub execution_client: Option<String>,
     /// Free space on that disk.
     pub free_gib: Option<u64>,
     /// Days until Hearth stops the clients for lack of disk space. `None` if that's unknown or more

@@ -109,6 +109,7 @@ pub mod diversity;
 pub mod drill;
 pub mod duty;
 pub mod earnings;
+pub mod execution;
 pub mod explain;
 pub mod feature;
 pub mod fee_recipient;

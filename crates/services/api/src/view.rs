@@ -30,6 +30,7 @@ use crate::diversity::{DiversityView, KnownDependency};
 use crate::duty::DutyMark;
 use crate::earnings::{Coin, EarningsView, UpcomingDuties};
 use crate::error::UiError;
+use crate::execution::ExecutionReadiness;
 use crate::feature::Feature;
 use crate::fee_recipient::FeeRecipientProposal;
 use crate::health::{Health, HealthState};
@@ -132,6 +133,10 @@ pub struct NodeInfo {
     /// Ethereum clients that Hearth runs; `None` if it runs none.
     #[serde(default)]
     pub clients: Option<ClientsView>,
+    /// The latest check of the execution clients' fork schedules. `None` before the first one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub execution_readiness: Option<ExecutionReadiness>,
     /// The SSV operator that the node runs, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
@@ -576,6 +581,11 @@ pub struct OperatorStatus {
     /// The condition that the operator's node reports. `None` if it reports none, as with Charon.
     #[serde(default)]
     pub condition: Option<NodeCondition>,
+    /// The start of the newest fork on the operator's beacon nodes, if it reports that its execution
+    /// client is outdated. Its condition then names an earlier fork, which both clients have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub beacon_only_fork_ms: Option<u64>,
     /// When the operator last signed two conflicting messages for one duty.
     #[serde(default)]
     pub contradicted_ms: Option<u64>,
@@ -595,6 +605,11 @@ pub struct OperatorStatus {
 }
 
 impl OperatorStatus {
+    /// The start of the newest fork that the operator's beacon nodes have, if it reports that.
+    pub fn scheduled_fork_ms(&self) -> Option<u64> {
+        self.beacon_only_fork_ms.or(self.condition.as_ref()?.newest_fork_ms)
+    }
+
     /// Whether the cluster can rely on this operator's signature.
     pub const fn signs(&self) -> bool {
         matches!(self.state, OperatorState::Here | OperatorState::Slow)
@@ -764,6 +779,12 @@ impl NodeView {
     /// scheduled.
     pub fn newest_fork_ms(&self) -> Option<u64> {
         self.beacons.iter().flat_map(|beacon| &beacon.forks_ms).copied().max()
+    }
+
+    /// The latest check of the execution clients, unless the newest fork has changed since then.
+    pub fn execution_readiness(&self) -> Option<&ExecutionReadiness> {
+        let readiness = self.node.execution_readiness.as_ref();
+        readiness.filter(|readiness| Some(readiness.newest_fork_ms) == self.newest_fork_ms())
     }
 
     /// Cluster that a request is about, by the rule of [`select`].

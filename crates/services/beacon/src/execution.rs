@@ -1,8 +1,9 @@
-//! A JSON-RPC client for the execution client. Hearth uses it to call contracts and to read their
-//! event logs.
+//! A JSON-RPC client for the execution client. Hearth uses it to call contracts, to read their
+//! event logs, and to check the client's fork schedule.
 //!
 //! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getBalance`, `eth_getCode`,
 //! `eth_getStorageAt`, `eth_getBlockByNumber`, `eth_getLogs`, `eth_gasPrice` and `eth_estimateGas`.
+//! EIP-7910 has `eth_config`.
 
 use std::time::Duration;
 
@@ -16,11 +17,13 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::error::{BeaconError, Problem, short};
+use crate::execution_schedule::{ExecutionSchedule, WireSchedule};
 use crate::http::{Http, NoTrustRoots, Route};
 use crate::retry::retry_delays;
 use crate::url::{NodeUrl, RedactedUrl};
 
 const CHAIN_ID: Route = Route { name: "eth_chainId", limit_bytes: 64 << 10 };
+const CONFIG: Route = Route { name: "eth_config", limit_bytes: 64 << 10 };
 const CALL: Route = Route { name: "eth_call", limit_bytes: 64 << 10 };
 const BALANCE: Route = Route { name: "eth_getBalance", limit_bytes: 64 << 10 };
 const GAS_PRICE: Route = Route { name: "eth_gasPrice", limit_bytes: 64 << 10 };
@@ -117,6 +120,14 @@ impl ExecutionClient {
         let id = self.request::<String>(CHAIN_ID, &json!([]), TIMEOUT).await?;
         id.and_then(|id| parse_hex_number(&id))
             .ok_or_else(|| self.malformed(CHAIN_ID, "the chain ID isn't a number"))
+    }
+
+    /// Returns the client's current, next and last fork.
+    pub async fn schedule(&self) -> Result<ExecutionSchedule, BeaconError> {
+        let schedule = self.request::<WireSchedule>(CONFIG, &json!([]), TIMEOUT).await?;
+        schedule
+            .and_then(|schedule| schedule.read())
+            .ok_or_else(|| self.malformed(CONFIG, "the forks don't name one chain"))
     }
 
     /// Calls a contract at the latest block. The result is empty if the call reverts or no contract
@@ -420,6 +431,8 @@ impl ExecutionClient {
 pub(crate) fn read_any(body: &[u8]) -> Option<Problem> {
     let block: Option<Reply<WireBlock>> = serde_json::from_slice(body).ok();
     let _block = block.and_then(|reply| reply.result?.read());
+    let schedule: Option<Reply<WireSchedule>> = serde_json::from_slice(body).ok();
+    let _schedule = schedule.and_then(|reply| reply.result?.read());
     let logs: Option<Reply<Vec<WireLog>>> = serde_json::from_slice(body).ok();
     let logs = logs.and_then(|reply| reply.result).unwrap_or_default();
     let _logs: Vec<Option<ContractLog>> = logs.into_iter().map(WireLog::read).collect();

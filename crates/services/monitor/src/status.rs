@@ -73,7 +73,7 @@ pub use membership::Membership;
 pub use peers::{GloasFit, PeerProgram};
 pub use question::StatusQuery;
 pub use tally::Tally;
-pub use view_part::{KeyShareCheck, ViewPart};
+pub use view_part::{KeyShareCheck, ReportedState, ViewPart};
 
 const REQUEST_QUEUE_CAPACITY: usize = 64;
 /// How often effectiveness and earnings are refreshed from the history.
@@ -342,6 +342,9 @@ impl StatusTask {
             StatusEvent::Stake(stake) => self.view.node.stake = *stake,
             StatusEvent::Clients(clients) => {
                 self.view.node.clients = clients.map(|clients| *clients)
+            }
+            StatusEvent::ExecutionReadiness(readiness) => {
+                self.view.node.execution_readiness = Some(readiness)
             }
             StatusEvent::Socket(failed) => self.socket_failed = failed,
             StatusEvent::PastAlerts(past) => self.alerts.add_past(past),

@@ -52,6 +52,7 @@ mod performance;
 mod presence;
 mod publish;
 mod replay;
+mod required_forks;
 mod restart;
 mod runbook;
 
@@ -83,5 +84,6 @@ pub use presence::{
 };
 pub use publish::Publisher;
 pub use replay::what_if;
+pub use required_forks::RequiredForks;
 pub use restart::{AwaitedBlocks, RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};
 pub use runbook::{Situation, describe_cost_of_waiting, handbook, is_alert_code, runbook};

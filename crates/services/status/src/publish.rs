@@ -7,6 +7,7 @@ use hearth_api::view::NodeView;
 
 use crate::health::JudgedView;
 use crate::presence::NodePresence;
+use crate::required_forks::RequiredForks;
 
 /// Publishes views (snapshots of the node's state) to all watchers. Cheap to clone.
 ///
@@ -40,6 +41,11 @@ impl Publisher {
     /// Which operators are signing, according to the latest view.
     pub fn presence(&self) -> NodePresence {
         NodePresence::from_view(&self.current())
+    }
+
+    /// The forks that an execution client must have, according to the latest view.
+    pub fn required_forks(&self) -> Option<RequiredForks> {
+        RequiredForks::from_view(&self.current())
     }
 
     /// Creates a new receiver for the published views.

@@ -2,6 +2,7 @@
 //! problems.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use hearth_api::alerts::Severity;
 use hearth_api::clients::{
@@ -108,6 +109,11 @@ impl<H: Host> Manager<H> {
             .is_moving()
             .then(|| text!("clients.update.moving", path = setup.own_folder().display()));
 
+        let execution_client = clients
+            .iter()
+            .find(|client| client.layer == ClientLayer::Execution && client.running)
+            .map(|client| setup.ports.url(client.layer));
+
         ClientsView {
             stage,
             sentence,
@@ -122,6 +128,7 @@ impl<H: Host> Manager<H> {
             network: setup.network.name.clone(),
             folder: setup.folder.display().to_string(),
             beacon_node: setup.ports.url(ClientLayer::Consensus),
+            execution_client,
             free_gib: run.files.free_gib,
             full_in_days: run.following.full_in_days,
             confined: can_confine(),
@@ -370,17 +377,27 @@ impl<H: Host> Manager<H> {
 /// Problems of clients that don't stay up.
 fn failed_starts(run: &ManagerState, setup: &Setup) -> Vec<ClientsProblem> {
     let mut problems = Vec::new();
-    if let Some(lines) = run.lines_without_state(setup) {
-        let name = setup.client(ClientLayer::Consensus).package.name();
-        let mut problem = exit_problem(text!("clients.problem.noState", name), &lines);
-        // It may have timed out rather than exited.
-        problem.exit.take_if(|exit| *exit == ClientExit::Other);
-        problems.push(problem);
+    let mut exiting =
+        BTreeMap::from_iter(run.exiting.iter().map(|(layer, lines)| (*layer, lines.join(" | "))));
+
+    match run.lines_without_state(setup) {
+        // A client that rejects its options never gets as far as asking a provider.
+        Some(lines) if LocalCause::find(&lines) == Some(LocalCause::RejectedOption) => {
+            exiting.insert(ClientLayer::Consensus, lines);
+        }
+        Some(lines) => {
+            let name = setup.client(ClientLayer::Consensus).package.name();
+            let mut problem = exit_problem(text!("clients.problem.noState", name), &lines);
+            // It may have timed out rather than exited.
+            problem.exit.take_if(|exit| *exit == ClientExit::Other);
+            problems.push(problem);
+        }
+        None => {}
     }
 
-    for (layer, lines) in &run.exiting {
-        let name = setup.client(*layer).package.name();
-        problems.push(exit_problem(text!("clients.problem.exiting", name), &lines.join(" | ")));
+    for (layer, lines) in exiting {
+        let name = setup.client(layer).package.name();
+        problems.push(exit_problem(text!("clients.problem.exiting", name), &lines));
     }
     problems
 }
@@ -463,6 +480,25 @@ mod tests {
         let of_earlier_supervisor =
             json!({ "id": "geth", "is_running": true, "exits": 3, "exits_ms": [0] });
         assert_eq!(problem_of(of_earlier_supervisor), None);
+    }
+
+    #[test]
+    fn new_beacon_node_that_rejects_an_option_does_not_blame_the_checkpoint_providers() {
+        let setup = setup(package("Geth", 1), package("Lodestar", 1));
+        let mut run = ManagerState::default();
+        run.following.failed_loads = setup.checkpoint.providers(&setup.network).count().max(1);
+        run.following.loading_lines = vec!["✖ Unknown argument: quicPort6".to_owned()];
+
+        // The supervisor reports the exits too, but only after a while.
+        for is_reported in [false, true] {
+            if is_reported {
+                run.exiting.insert(ClientLayer::Consensus, run.following.loading_lines.clone());
+            }
+            let [problem] = &failed_starts(&run, &setup)[..] else { panic!("not one problem") };
+            let reason = &problem.reason;
+            assert!(reason.starts_with("Lodestar keeps exiting. This version"), "{reason}");
+            assert!(reason.contains("rejects one of") && reason.contains("quicPort6"), "{reason}");
+        }
     }
 
     #[test]

@@ -182,10 +182,7 @@ fn check_reported_forks(times: &ForkTimes, operators: &Operators) -> Vec<ForkRis
     let mut reporters = Vec::new();
     let mut dates = Vec::new();
     for seat in operators.seats.iter().filter(|seat| !seat.me) {
-        let Some(fork_ms) = seat.condition.as_ref().and_then(|condition| condition.newest_fork_ms)
-        else {
-            continue;
-        };
+        let Some(fork_ms) = seat.scheduled_fork_ms() else { continue };
         let is_new_to_this_node = fork_ms > times.gloas_ms.unwrap_or(times.now_ms)
             && !times.unknown_ms.contains(&fork_ms);
         if is_new_to_this_node {

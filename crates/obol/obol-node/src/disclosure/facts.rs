@@ -15,7 +15,7 @@ use hearth_home::BackupNotes;
 use hearth_home::clock;
 use hearth_obol::wire::about_note::{AboutNote, WakeAddress};
 use hearth_obol::wire::notes::Note;
-use hearth_obol::wire::state_note::StateNote;
+use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_text::text;
 use hearth_types::{
     BeaconClients, LockHash, ManagedClient, OperatorClients, OperatorIndex, ShareIndex, UnixMillis,
@@ -100,6 +100,11 @@ impl OwnFacts {
             checks: if tells(NodeFact::Checks) { state.checks } else { None },
             beacon_nodes: if tells(NodeFact::BeaconNodes) { state.beacon_nodes } else { None },
             newest_fork: if tells(NodeFact::BeaconNodes) { state.newest_fork } else { None },
+            execution_client: if tells(NodeFact::BeaconNodes) {
+                state.execution_client
+            } else {
+                ExecutionState::Unknown
+            },
             disk_full_in_days: if tells(NodeFact::Disk) { state.disk_full_in_days } else { None },
             backup: if tells(NodeFact::Backup) { state.backup } else { None },
             unseen: if tells(NodeFact::Unseen) { state.unseen } else { None },
@@ -234,6 +239,7 @@ fn state_note(view: &NodeView, cluster: &ClusterView, backup: BackupNotes) -> St
     let operator = |seat: &OperatorStatus| ShareIndex::new(seat.number).map(ShareIndex::operator);
     let unseen: Vec<OperatorIndex> =
         cluster.seats.iter().filter(is_unseen).filter_map(operator).collect();
+    let (newest_fork_ms, execution_client) = fork_readiness(view);
 
     StateNote {
         program: Some((view.node.version.clone(), UnixMillis::new(view.node.started_ms))),
@@ -242,11 +248,33 @@ fn state_note(view: &NodeView, cluster: &ClusterView, backup: BackupNotes) -> St
         ),
         checks: Some([Grade::Good, Grade::Unknown, Grade::Amber, Grade::Red].map(count_with_grade)),
         beacon_nodes: Some((count(usable.count()), count(view.beacons.len()))),
-        newest_fork: view.newest_fork_ms().map(UnixMillis::new),
+        newest_fork: newest_fork_ms.map(UnixMillis::new),
+        execution_client,
         disk_full_in_days: disk,
         backup: Some((backup.made_ms.map(UnixMillis::new), backup.tested_ms.map(UnixMillis::new))),
         unseen: Some(unseen),
         informed: cluster.seats.iter().filter(was_informed).filter_map(operator).collect(),
+    }
+}
+
+/// Returns the newest fork to report, and the state of the execution client.
+///
+/// With an outdated execution client, that's the fork before the one that it lacks. Every version
+/// of Hearth then counts this operator as not ready.
+fn fork_readiness(view: &NodeView) -> (Option<u64>, ExecutionState) {
+    let newest_ms = view.newest_fork_ms();
+    let Some(readiness) = view.execution_readiness() else {
+        return (newest_ms, ExecutionState::Unknown);
+    };
+
+    match readiness.missing_fork_ms {
+        Some(missing_ms) => {
+            let forks_ms = view.beacons.iter().flat_map(|beacon| &beacon.forks_ms).copied();
+            let beacon_fork = UnixMillis::new(readiness.newest_fork_ms);
+            (forks_ms.filter(|ms| *ms < missing_ms).max(), ExecutionState::Outdated { beacon_fork })
+        }
+        None if readiness.is_ready() => (newest_ms, ExecutionState::Ready),
+        None => (newest_ms, ExecutionState::Unknown),
     }
 }
 
@@ -259,6 +287,7 @@ mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
     use hearth_api::disclosure::DisclosureChange;
     use hearth_api::diversity::KnownDependency;
+    use hearth_api::execution::ExecutionReadiness;
     use hearth_api::view::NodeInfo;
     use hearth_status::{Machine, checks};
     use hearth_testkit::{cluster_view, operator};
@@ -344,6 +373,36 @@ mod tests {
         assert_eq!(about.clients.beacon_nodes, beacon_nodes);
         assert_eq!((state.beacon_nodes, state.unseen), (Some((2, 2)), Some(vec![operator(1)])));
         assert_eq!(state.disk_full_in_days, Some(None));
+    }
+
+    #[test]
+    fn operator_with_an_outdated_execution_client_reports_the_fork_before() {
+        let urls = || vec!["url".to_owned()];
+        let unknown = ExecutionReadiness { newest_fork_ms: 30, ..ExecutionReadiness::default() };
+        let ready = ExecutionReadiness { ready: urls(), ..unknown.clone() };
+        let stale = ExecutionReadiness { newest_fork_ms: 20, ..ready.clone() };
+        let lacking = |ms| ExecutionReadiness {
+            missing_fork_ms: Some(ms),
+            outdated: urls(),
+            ..unknown.clone()
+        };
+        let outdated = ExecutionState::Outdated { beacon_fork: UnixMillis::new(30) };
+
+        for (readiness, newest_ms, state) in [
+            (None, 30, ExecutionState::Unknown),
+            (Some(unknown.clone()), 30, ExecutionState::Unknown),
+            (Some(stale), 30, ExecutionState::Unknown),
+            (Some(ready), 30, ExecutionState::Ready),
+            (Some(lacking(30)), 20, outdated),
+            (Some(lacking(20)), 10, outdated),
+        ] {
+            let view = NodeView {
+                node: NodeInfo { execution_readiness: readiness.clone(), ..NodeInfo::default() },
+                beacons: vec![BeaconView { forks_ms: vec![10, 20, 30], ..BeaconView::default() }],
+                ..NodeView::default()
+            };
+            assert_eq!(fork_readiness(&view), (Some(newest_ms), state), "{readiness:?}");
+        }
     }
 
     // Shows: undisclosed-facts

@@ -36,7 +36,7 @@ use super::operator_notes::OperatorNotes;
 use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
 use crate::facts;
-use crate::reported::node_condition;
+use crate::reported::reported_state;
 use silence::has_notes_for_others;
 
 /// The notes of all operators, in memory and on disk.
@@ -149,7 +149,7 @@ impl NoteBook {
         let states = self.notes.with_kind(STATE_NOTE).filter_map(|(author, note)| {
             Some((
                 author.share().get(),
-                node_condition(&StateNote::read(&note)?, note.at, clock::now())?,
+                reported_state(&StateNote::read(&note)?, note.at, clock::now())?,
             ))
         });
 

@@ -27,9 +27,11 @@ pub struct StateNote {
     pub checks: Option<[u32; 4]>,
     /// The number of usable beacon nodes, and the total number.
     pub beacon_nodes: Option<(u32, u32)>,
-    /// Start time of the newest fork that any of the beacon nodes knows. Only sent together with
-    /// [`Self::beacon_nodes`].
+    /// Start time of the newest fork that any of the beacon nodes knows. If the execution client
+    /// lacks a fork, it's the fork before that one. Only sent together with [`Self::beacon_nodes`].
     pub newest_fork: Option<UnixMillis>,
+    /// Only sent together with [`Self::beacon_nodes`].
+    pub execution_client: ExecutionState,
     /// Days until the disk is full. `Some(None)` means that it isn't expected to fill up.
     pub disk_full_in_days: Option<Option<u32>>,
     /// Times of the last backup and of its last test, if there were any.
@@ -39,6 +41,29 @@ pub struct StateNote {
     /// The operators in [`Self::unseen`] that this node has sent a notification to. Only sent
     /// together with that field.
     pub informed: Vec<OperatorIndex>,
+}
+
+/// Whether a node's execution client has the forks of its beacon nodes.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub enum ExecutionState {
+    /// The node can't tell, or its version of Hearth doesn't check.
+    #[default]
+    Unknown,
+    Ready,
+    /// The client lacks a fork. `beacon_fork` is the start of the beacon nodes' newest one.
+    Outdated {
+        beacon_fork: UnixMillis,
+    },
+}
+
+impl ExecutionState {
+    /// The start of the beacon nodes' newest fork, if the execution client is outdated.
+    pub const fn beacon_only_fork_ms(self) -> Option<u64> {
+        match self {
+            Self::Outdated { beacon_fork } => Some(beacon_fork.get()),
+            Self::Unknown | Self::Ready => None,
+        }
+    }
 }
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -83,6 +108,10 @@ struct BeaconNodes {
     all: u32,
     #[prost(uint64, optional, tag = "3")]
     newest_fork_ms: Option<u64>,
+    #[prost(bool, tag = "4")]
+    is_execution_ready: bool,
+    #[prost(uint64, optional, tag = "5")]
+    beacon_only_fork_ms: Option<u64>,
 }
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -134,6 +163,7 @@ impl StateNote {
             checks,
             beacon_nodes,
             newest_fork,
+            execution_client,
             disk_full_in_days,
             backup,
             unseen,
@@ -159,6 +189,8 @@ impl StateNote {
                 usable,
                 all,
                 newest_fork_ms: newest_fork.map(UnixMillis::get),
+                is_execution_ready: *execution_client == ExecutionState::Ready,
+                beacon_only_fork_ms: execution_client.beacon_only_fork_ms(),
             }),
             disk: disk_full_in_days.map(|full_in_days| Disk { full_in_days }),
             backup: backup.map(|(made, tested)| Backup {
@@ -192,6 +224,13 @@ impl StateNote {
             reported.map(|alert| (truncate_text(&alert.code), alert.severity)).collect()
         });
         let newest_fork_ms = beacon_nodes.as_ref().and_then(|nodes| nodes.newest_fork_ms);
+        let execution_client = match beacon_nodes {
+            Some(BeaconNodes { beacon_only_fork_ms: Some(ms), .. }) => {
+                ExecutionState::Outdated { beacon_fork: UnixMillis::new(ms) }
+            }
+            Some(BeaconNodes { is_execution_ready: true, .. }) => ExecutionState::Ready,
+            _ => ExecutionState::Unknown,
+        };
         let backup = backup.map(|Backup { made_ms, tested_ms }| {
             (made_ms.map(UnixMillis::new), tested_ms.map(UnixMillis::new))
         });
@@ -205,6 +244,7 @@ impl StateNote {
             alerts,
             checks: checks.map(|Checks { good, unknown, amber, red }| [good, unknown, amber, red]),
             newest_fork: newest_fork_ms.map(UnixMillis::new),
+            execution_client,
             beacon_nodes: beacon_nodes.map(|nodes| (nodes.usable, nodes.all)),
             disk_full_in_days: disk.map(|disk| disk.full_in_days),
             backup,
@@ -247,6 +287,7 @@ mod tests {
             checks: Some([u32::MAX; 4]),
             beacon_nodes: Some((u32::MAX, u32::MAX)),
             newest_fork: Some(UnixMillis::new(u64::MAX)),
+            execution_client: ExecutionState::Outdated { beacon_fork: UnixMillis::new(u64::MAX) },
             disk_full_in_days: Some(Some(u32::MAX)),
             backup: Some((Some(NOW), Some(NOW))),
             unseen: Some((0..32).map(operator).collect()),
@@ -258,6 +299,8 @@ mod tests {
     fn state_survives_a_round_trip_and_fits_into_a_note() {
         let nothing_wrong = StateNote {
             alerts: Some(Vec::new()),
+            beacon_nodes: Some((1, 1)),
+            execution_client: ExecutionState::Ready,
             disk_full_in_days: Some(None),
             backup: Some((None, None)),
             unseen: Some(Vec::new()),
@@ -269,6 +312,16 @@ mod tests {
             assert_eq!(StateNote::read(&note), Some(said));
         }
         assert!(StateNote::default().note(NOW).body.is_empty(), "reports nothing");
+    }
+
+    #[test]
+    fn report_of_version_0_2_0_says_nothing_about_the_execution_client() {
+        // Field 4, with one usable beacon node of one, and a newest fork at 9 ms.
+        let body = vec![0x22, 6, 0x08, 1, 0x10, 1, 0x18, 9];
+        let read = StateNote::read(&Note { body: body.clone(), ..full(0).note(NOW) }).unwrap();
+        assert_eq!(read.newest_fork, Some(UnixMillis::new(9)));
+        assert_eq!(read.execution_client, ExecutionState::Unknown);
+        assert_eq!(read.note(NOW).body, body);
     }
 
     #[test]

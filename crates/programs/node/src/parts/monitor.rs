@@ -14,6 +14,7 @@ use tokio::task::JoinHandle;
 
 use super::Base;
 use crate::battery::BatteryWatch;
+use crate::execution_forks;
 
 pub(crate) struct Monitor {
     pub(crate) view: StatusView,
@@ -54,6 +55,14 @@ impl Monitor {
             task_monitor.spawn("the checks of this computer", machine.run(view.events.clone())),
             task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch())),
         ];
+
+        tasks.start(
+            "the check of the execution client's forks",
+            (base.settings.clone(), view.publisher.clone(), view.events.clone()),
+            |(settings, status, events)| {
+                Box::pin(execution_forks::watch(settings.clone(), status.clone(), events.clone()))
+            },
+        );
 
         let metrics = StatusMetrics::default();
         tasks.start(

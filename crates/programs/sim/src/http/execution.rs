@@ -12,8 +12,8 @@ use axum::extract::State;
 use axum::routing::post;
 use axum::{Json, Router};
 use hearth_types::{
-    BlockHash, BlockRef, ChainSpec, ContractLog, ExecutionAddress, Network, Root, SignatureBytes,
-    Slot, ValidatorPubkey,
+    BlockHash, BlockRef, ChainSpec, ContractLog, Epoch, ExecutionAddress, Network, Root,
+    SignatureBytes, Slot, ValidatorPubkey,
 };
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -216,6 +216,21 @@ pub(super) fn log_entry(log: &ContractLog, transaction: Option<&Root>) -> Value 
     })
 }
 
+/// The result of `eth_config` (EIP-7910), with only each fork's time and chain. As with Geth, a fork
+/// at genesis has the time 0, and there is only a last fork if there is a next one.
+fn fork_config(spec: &ChainSpec, head: Slot) -> Value {
+    let epochs = spec.forks.forks().iter().map(|fork| fork.epoch).chain([spec.forks.horizon()]);
+    let starts = epochs.filter(|epoch| *epoch != Epoch::FAR_FUTURE).map(|it| spec.first_slot(it));
+    let (past, upcoming): (Vec<_>, Vec<_>) = starts.partition(|start| *start <= head);
+
+    let [current, next, last] = [past.last(), upcoming.first(), upcoming.last()].map(|start| {
+        let start = *start?;
+        let time = if start.get() == 0 { 0 } else { spec.slot_start(start).get().div_ceil(1_000) };
+        Some(json!({ "activationTime": time, "chainId": format!("{:#x}", chain_id(spec)) }))
+    });
+    json!({ "current": current, "next": next, "last": last })
+}
+
 /// Responds to a JSON-RPC request about blocks or the request contracts. `None`: it isn't
 /// supported.
 fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) -> Option<Value> {
@@ -227,6 +242,7 @@ fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) 
 
     Some(match text("/method")? {
         "eth_chainId" => json!(quantity(chain_id(spec))),
+        "eth_config" => fork_config(spec, head),
         "eth_gasPrice" => json!(format!("{GAS_PRICE_WEI:#x}")),
         "eth_getCode" => json!("0x"),
         // Calling a request contract without data returns its fee.

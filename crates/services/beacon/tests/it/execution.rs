@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use hearth_beacon::{CallOutcome, DownloadError, ExecutionClient, LogFilter, Problem, download};
+use hearth_beacon::{
+    CallOutcome, DownloadError, ExecutionClient, ExecutionSchedule, LogFilter, Problem, download,
+};
 use hearth_types::{
     BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, ExecutionBlock, LogTopic,
     UnixMillis, Wei,
@@ -40,6 +42,43 @@ async fn contract_is_called_at_the_latest_block() {
     assert_eq!(asked.body["method"], "eth_call");
     let call = json!([{ "to": format!("0x{}", "ab".repeat(20)), "data": "0x1626" }, "latest"]);
     assert_eq!(asked.body["params"], call);
+}
+
+#[tokio::test]
+async fn fork_schedule_is_read_as_geth_sends_it_and_a_faulty_one_is_an_error() {
+    let fork = |time: Value, chain: &str| {
+        json!({
+            "activationTime": time, "blobSchedule": null, "chainId": chain, "forkId": "0xdce96c2d",
+            "precompiles": {}, "systemContracts": null,
+        })
+    };
+    // Geth 1.17.12 on an empty data directory for mainnet.
+    let [next, last] = [1_681_338_455, 1_800_974_423].map(|time| fork(json!(time), "0x1"));
+    let (node, geth) =
+        client([result(&json!({ "current": null, "next": next, "last": last }))]).await;
+    let expected = ExecutionSchedule {
+        chain_id: 1,
+        current_s: None,
+        next_s: Some(1_681_338_455),
+        last_s: Some(1_800_974_423),
+    };
+    assert_eq!(geth.schedule().await.unwrap(), expected);
+    assert_eq!(node.seen("/")[0].body["method"], "eth_config");
+
+    let only = |current: Value| result(&json!({ "current": current }));
+    for (name, act) in [
+        ("no such method", error(-32_601, "the method eth_config does not exist")),
+        ("no result", result(&Value::Null)),
+        ("no fork", only(Value::Null)),
+        ("two chains", result(&json!({ "current": fork(json!(0), "0x2"), "next": next }))),
+        ("no chain", only(fork(json!(0), "one"))),
+        ("a negative time", only(fork(json!(-1), "0x1"))),
+        ("a huge time", only(fork(json!(1e30), "0x1"))),
+        ("endless", Act::Endless),
+    ] {
+        let (_node, client) = client([act]).await;
+        assert!(client.schedule().await.is_err(), "{name}");
+    }
 }
 
 #[tokio::test]

@@ -469,7 +469,9 @@ impl ClusterState {
             ViewPart::About(reported) => self.dependencies.reported = reported,
             ViewPart::States(mut states) => {
                 for seat in &mut cluster.seats {
-                    seat.condition = states.remove(&seat.number);
+                    let state = states.remove(&seat.number);
+                    seat.beacon_only_fork_ms = state.as_ref().and_then(|it| it.beacon_only_fork_ms);
+                    seat.condition = state.map(|it| it.condition);
                 }
             }
             ViewPart::Absences(absences) => {

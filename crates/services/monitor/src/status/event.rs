@@ -11,6 +11,7 @@ use hearth_api::alerts::Alert;
 use hearth_api::checks::KeepAwake;
 use hearth_api::clients::ClientsView;
 use hearth_api::cluster::ValidatorDetail;
+use hearth_api::execution::ExecutionReadiness;
 use hearth_api::self_report::SelfReport;
 use hearth_api::ssv_operator::{OperatorRecord, SsvOperatorView};
 use hearth_api::stake::StakeView;
@@ -73,6 +74,8 @@ pub enum StatusEvent {
     Updates(Box<UpdatesView>),
     /// Ethereum clients that Hearth runs.
     Clients(Option<Box<ClientsView>>),
+    /// Whether the execution clients have the beacon nodes' forks.
+    ExecutionReadiness(ExecutionReadiness),
     /// Transactions that change the stake.
     Stake(Box<StakeView>),
     /// Why the local control socket couldn't be opened. `None` if it's open.

@@ -33,7 +33,7 @@ pub enum ViewPart {
     /// number.
     About(BTreeMap<u8, OperatorClients>),
     /// The condition that each operator's node reports, by operator number.
-    States(BTreeMap<u8, NodeCondition>),
+    States(BTreeMap<u8, ReportedState>),
     /// The operators' planned downtime, and live drills (failure tests).
     Absences(Box<AbsencesView>),
     /// The addresses at which operators can be sent a message, and the numbers of the operators
@@ -63,6 +63,13 @@ pub enum ViewPart {
     /// How many late or missed attestations the cluster's charter (the operators' agreement)
     /// allows. `None` if no charter applies.
     Budget(Option<BudgetStatus>),
+}
+
+/// What an operator reports about its node.
+pub struct ReportedState {
+    pub condition: NodeCondition,
+    /// The newest fork on its beacon nodes, if its execution client is outdated.
+    pub beacon_only_fork_ms: Option<u64>,
 }
 
 /// Result of a key share challenge.

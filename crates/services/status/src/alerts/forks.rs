@@ -1,5 +1,5 @@
-//! Alerts about beacon nodes that don't have an upcoming fork in their schedule: this node's own
-//! beacon nodes, and those that the other operators report.
+//! Alerts about Ethereum clients that don't have an upcoming fork in their schedule: this node's own
+//! clients, and those that the other operators report.
 //!
 //! Forks are identified by their start time, so this also works for forks that this version of
 //! Hearth doesn't know by name.
@@ -47,8 +47,8 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
     operator_findings.chain([own_finding(now_ms, view)])
 }
 
-/// Checks this node's beacon nodes against all claimed forks. Reports the most severe missing fork,
-/// and among equally severe ones the earliest.
+/// Checks this node's beacon nodes against all claimed forks, and its execution clients against the
+/// beacon nodes. Reports the most severe missing fork, and among equally severe ones the earliest.
 fn own_finding(now_ms: u64, view: &NodeView) -> Finding {
     let with_schedule =
         Vec::from_iter(view.beacons.iter().filter(|beacon| !beacon.forks_ms.is_empty()));
@@ -59,7 +59,8 @@ fn own_finding(now_ms: u64, view: &NodeView) -> Finding {
         let severity = claim.severity(now_ms, other_beacon_has_fork);
         (!urls.is_empty()).then(|| (severity, claim.from_ms, claim.reason(&urls)))
     });
-    let worst = unmet.max_by_key(|(severity, from_ms, _)| (*severity, Reverse(*from_ms)));
+    let problems = execution_problem(now_ms, view).into_iter().chain(unmet);
+    let worst = problems.max_by_key(|(severity, from_ms, _)| (*severity, Reverse(*from_ms)));
 
     let verdict = AlertVerdict::bad_if((!with_schedule.is_empty()).then_some(worst.is_some()));
     let (severity, from_ms, reason) = worst.unwrap_or((Severity::Info, 0, String::new()));
@@ -72,6 +73,26 @@ fn own_finding(now_ms: u64, view: &NodeView) -> Finding {
         delays: DELAYS,
         explained: false,
     }
+}
+
+/// Returns the severity, date and description of a fork that an execution client lacks. If that is
+/// unknown for an upcoming fork, it's only a notice.
+fn execution_problem(now_ms: u64, view: &NodeView) -> Option<(Severity, u64, String)> {
+    let readiness = view.execution_readiness()?;
+    if let Some(from_ms) = readiness.missing_fork_ms {
+        let reason = text!("alert.forkMissing.execution", urls = listed(&readiness.outdated));
+        return Some((urgency(now_ms, from_ms), from_ms, reason));
+    }
+    if readiness.is_ready() || readiness.newest_fork_ms <= now_ms {
+        return None;
+    }
+
+    let reason = if readiness.unknown.is_empty() {
+        text!("alert.forkMissing.noExecutionClient")
+    } else {
+        text!("alert.forkMissing.executionUnknown", urls = listed(&readiness.unknown))
+    };
+    Some((Severity::Info, readiness.newest_fork_ms, reason))
 }
 
 /// Checks for operators whose newest reported fork is older than `newest_ms`, the newest fork that
@@ -126,7 +147,7 @@ fn claims(view: &NodeView) -> Vec<Claim<'_>> {
     for cluster in &view.clusters {
         let mut by_date: BTreeMap<u64, Vec<&OperatorStatus>> = BTreeMap::new();
         for (from_ms, seat) in
-            others(cluster).filter_map(|seat| Some((reported_fork_ms(seat)?, seat)))
+            others(cluster).filter_map(|seat| Some((seat.scheduled_fork_ms()?, seat)))
         {
             by_date.entry(from_ms).or_default().push(seat);
         }

@@ -1,5 +1,6 @@
 use hearth_api::alerts::Severity::{Critical, Info, Warning};
 use hearth_api::disclosure::NodeCondition;
+use hearth_api::execution::ExecutionReadiness;
 use hearth_api::view::NetworkView;
 use hearth_testkit::cluster_view;
 
@@ -161,4 +162,45 @@ fn unknown_schedule_does_not_count_as_ready() {
 
     view.beacons[0].forks_ms.clear();
     assert!(findings(NOW, &view).all(|finding| finding.verdict == AlertVerdict::Unknown));
+}
+
+#[test]
+fn outdated_execution_client_is_urgent_and_an_unchecked_one_is_only_a_notice() {
+    let urls = || vec!["http://geth".to_owned()];
+    let unset = |newest_fork_ms| ExecutionReadiness { newest_fork_ms, ..Default::default() };
+    let ready = |ms| ExecutionReadiness { ready: urls(), ..unset(ms) };
+    let silent = |ms| ExecutionReadiness { unknown: urls(), ..unset(ms) };
+    let outdated =
+        |ms| ExecutionReadiness { missing_fork_ms: Some(ms), outdated: urls(), ..unset(ms) };
+    let missing = "but not on your execution client at http://geth.";
+
+    for (name, fork_ms, readiness, expected) in [
+        ("ready", SOON, ready(SOON), None),
+        ("outdated", LATER, outdated(LATER), Some((Warning, missing))),
+        ("and it is near", SOON, outdated(SOON), Some((Critical, missing))),
+        ("and it has begun", NOW, outdated(NOW), Some((Critical, missing))),
+        ("no response", SOON, silent(SOON), Some((Info, "at http://geth is ready"))),
+        ("no client", SOON, unset(SOON), Some((Info, "settings don't name one"))),
+        ("no client, and no upcoming fork", NOW, unset(NOW), None),
+        ("checked before the fork was moved", LATER, outdated(SOON), None),
+    ] {
+        let mut view = view(&[fork_ms], &[]);
+        view.node.execution_readiness = Some(readiness);
+        let [alert, _] = alerts(NOW, &view);
+        assert_eq!(alert.as_ref().map(|it| it.0), expected.map(|it| it.0), "{name}");
+        if let (Some((_, text)), Some((_, words))) = (alert, expected) {
+            assert!(text.contains(words), "{name}: {text}");
+        }
+    }
+}
+
+#[test]
+fn operators_with_outdated_execution_clients_are_behind_but_still_confirm_the_date() {
+    for (own_ms, expected) in [(SOON, [None, Some(Critical)]), (OLD, [Some(Critical), None])] {
+        let mut view = view(&[own_ms], &[Some(OLD); 3]);
+        for seat in &mut view.clusters[0].seats[2..] {
+            seat.beacon_only_fork_ms = Some(SOON);
+        }
+        assert_eq!(severities(NOW, &view), expected);
+    }
 }
