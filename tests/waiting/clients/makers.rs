@@ -120,6 +120,7 @@ fn prerelease_or_older_version_needs_its_name_and_a_late_file_or_signature_leads
             ("Grandine", &["2.0.6", "3.0.0-rc.2"][..]),
             ("Prysm", &["v90.1.0", "v90.0.1", "v91.0.0-rc.0"]),
             ("Geth", &["v90.0.0"]),
+            ("Nethermind", &["2.2.2"]),
             ("Java", &["25.0.4+101.0.LTS"]),
         ] {
             tags.iter().for_each(|tag| drop(makers.publish(client, tag, b"program", Some(&key))));
@@ -134,14 +135,14 @@ fn prerelease_or_older_version_needs_its_name_and_a_late_file_or_signature_leads
             ("Prysm", ReleaseQuery::Named("90.0.1"), Ok("90.0.1")),
             ("Prysm", ReleaseQuery::Named("v91.0.0-rc.0"), Ok("91.0.0-rc.0")),
             ("Prysm", ReleaseQuery::Named("../tags/v90.0.1"), Err("has no build")),
-            ("Grandine", NEWEST, Err("is 2.0.6, but hoodi needs")),
-            ("Grandine", ReleaseQuery::Newest { network: "mainnet" }, Ok("2.0.6")),
+            ("Grandine", NEWEST, Ok("2.0.6")),
             ("Grandine", ReleaseQuery::Named("3.0.0-rc.2"), Ok("3.0.0-rc.2")),
             ("Geth", NEWEST, Ok("90.0.0")),
             ("Geth", ReleaseQuery::Named("90.0.1"), Err("has no build")),
             ("Java", NEWEST, Ok("25.0.4+101.0.LTS")),
             ("Prysm", ReleaseQuery::Named("90.2.0"), Err("has no build")),
-            ("Nethermind", NEWEST, Err("No recent stable release")),
+            ("Nethermind", NEWEST, Err("is 2.2.2, but hoodi needs")),
+            ("Nethermind", ReleaseQuery::Newest { network: "mainnet" }, Ok("2.2.2")),
             ("Teku", NEWEST, Err("No recent stable release")),
         ] {
             match (find(&recipe(client), query).await, expected) {
