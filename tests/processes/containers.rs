@@ -56,4 +56,11 @@ fn stopped_node_stays_off_until_its_owner_starts_it() {
     container.wait_for(RUNS);
     container.terminate();
     assert!(container.wait(), "{}", container.log());
+
+    hearth_monitor::lifetime::record_export(&data_dir);
+    let mut container = start_container("third.log");
+    container.wait_for("Don't start this node");
+    assert!(!container.log().contains("to start it, run"), "{}", container.log());
+    container.terminate();
+    assert!(container.wait(), "{}", container.log());
 }

@@ -17,8 +17,10 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use hearth_home::Installation;
-use hearth_monitor::lifetime::stop_reason;
+use hearth_monitor::lifetime::{StopReason, stop_reason};
+use hearth_text::text;
 
+use crate::data_folder::start_command;
 use crate::installation::{absolute, state_folder};
 use crate::output;
 use crate::service::{MAX_WAIT, block_on, has_options, responds};
@@ -59,7 +61,7 @@ impl Keeper {
     }
 
     /// Waits until the owner starts the node. Returns `false` if the container is stopped first.
-    pub(crate) fn wait_for_start(&self, start_command: &str) -> anyhow::Result<bool> {
+    pub(crate) fn wait_for_start(&self, folder: &Path) -> anyhow::Result<bool> {
         let failure =
             || format!("the node stays stopped, because {} is unusable", self.path.display());
         let requests = match &self.requests {
@@ -70,7 +72,10 @@ impl Keeper {
         requests.set_len(0).with_context(failure)?;
 
         let requested = async {
-            let remedy = format!("to start it, run this in the container: {start_command}");
+            let remedy = match stop_reason(folder) {
+                Some(StopReason::Export) => text!("error.stopped.exported"),
+                _ => format!("to start it, run this in the container: {}", start_command(folder)),
+            };
             tracing::info!(%remedy, "node is stopped, container keeps running");
             while !requests.metadata().is_ok_and(|file| file.len() > 0) {
                 tokio::time::sleep(POLL_INTERVAL).await;

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use hearth_files::state::CLIENTS;
 use hearth_home::folder::{OPERATOR, cluster_folders};
 use hearth_monitor::lifetime::{Service, StopReason, stop_reason};
 use hearth_types::system::System;
@@ -43,7 +44,9 @@ impl MisplacedNode {
         }
 
         let node = if is_same(folder, &service_folder) {
-            own_nodes(folder).into_iter().find(|node| should_run(&node.directory))?
+            // One that its owner has stopped may be a copy that has been replaced since.
+            let nodes = own_nodes(folder).into_iter().filter(|node| should_run(&node.directory));
+            nodes.min_by_key(|node| (!node.is_running, stop_reason(&node.directory).is_some()))?
         } else if should_run(folder) && has_node(&service_folder) && is_running(&service_folder) {
             KnownNode { directory: absolute(folder), is_running: is_running(folder) }
         } else {
@@ -114,7 +117,30 @@ pub(crate) fn hand_over_to_service(folder: &Path) -> String {
 fn explain_move(node: &KnownNode, target: &Path, has_service: bool) -> String {
     let from = output::argument(&node.directory);
     let to = output::argument(target);
-    let has_clients = node.directory.join("clients.json").exists();
+    if target.join(CLIENTS).exists() {
+        return "Don't replace that directory, because it runs your Ethereum clients. Start this \
+                node from your own service manager instead."
+            .to_owned();
+    }
+
+    let is_retired = !node.is_running && stop_reason(&node.directory).is_some();
+    let caution = if node.is_running {
+        "The service takes no command-line options, so first save yours as settings."
+    } else if is_retired {
+        "You stopped this node yourself. If its key shares are now in use elsewhere, leave it \
+         stopped, or you could be slashed."
+    } else {
+        "First make sure that nothing else is running with its key shares, or you could be slashed."
+    };
+    // Elsewhere, the service would recreate its directory in the middle of the move.
+    if System::THIS != System::Linux {
+        return format!(
+            "To move it there, turn off “Always on”, quit the app and stop both nodes. Then rename \
+             {to}, and move {from} into its place. Don't copy it. {caution}"
+        );
+    }
+
+    let has_clients = node.directory.join(CLIENTS).exists();
     let mut steps = Vec::new();
 
     // First stop everything that uses either directory.
@@ -134,33 +160,23 @@ fn explain_move(node: &KnownNode, target: &Path, has_service: bool) -> String {
     if target.exists() {
         let mut unused = target.as_os_str().to_owned();
         unused.push(".unused");
-        steps.push(move_command(&to, &output::argument(&unused)));
+        steps.push(format!("mv -T {to} {}", output::argument(&unused)));
     } else if let Some(parent) = target.parent().filter(|parent| !parent.exists()) {
         steps.push(format!("mkdir -p {}", output::argument(parent)));
     }
-    steps.push(move_command(&from, &to));
+    // With -T, mv never puts one directory inside the other.
+    steps.push(format!("mv -T {from} {to}"));
 
     let enable = if has_service { Service::Off.enable_command() } else { None };
-    steps.push(enable.unwrap_or_else(|| start_command(target)));
-    if has_clients {
-        steps.push(format!("hearth clients start --data-dir {to}"));
+    if !is_retired {
+        steps.push(enable.unwrap_or_else(|| start_command(target)));
+        steps.extend(has_clients.then(|| format!("hearth clients start --data-dir {to}")));
     }
 
-    let caution = if node.is_running {
-        "The service takes no command-line options, so first save yours as settings."
-    } else {
-        "First make sure that nothing else is running with its key shares, or you could be slashed."
-    };
     format!(
         "To move it there, run these commands one at a time. {caution}\n    {}",
         steps.join("\n    ")
     )
-}
-
-fn move_command(from: &str, to: &str) -> String {
-    // With -T, mv never puts one directory inside the other. Only Linux has that option.
-    let program = if System::THIS == System::Linux { "mv -T" } else { "mv" };
-    format!("{program} {from} {to}")
 }
 
 /// Whether a directory has a cluster or an SSV operator. An unreadable one may have.
@@ -223,5 +239,17 @@ mod tests {
         let steps = Vec::from_iter(text.lines().skip(1).map(str::trim));
         assert_eq!(steps.len(), expected.len(), "{text}");
         assert!(steps.iter().zip(expected).all(|(step, start)| step.starts_with(start)), "{text}");
+    }
+
+    #[test]
+    fn move_neither_starts_a_node_that_was_stopped_nor_sets_clients_aside() {
+        let home = directory_with(&["old/cluster-lock.json", "with-clients/clients.json"]);
+        let node = KnownNode { directory: home.path().join("old"), is_running: false };
+        let text = explain_move(&node, &home.path().join("with-clients"), true);
+        assert!(text.starts_with("Don't replace that directory"), "{text}");
+
+        hearth_monitor::lifetime::record_export(&node.directory);
+        let text = explain_move(&node, &home.path().join("service"), true);
+        assert!(text.contains("leave it stopped") && !text.contains("enable --now"), "{text}");
     }
 }

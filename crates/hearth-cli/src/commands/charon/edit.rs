@@ -32,6 +32,7 @@ use super::ceremony_options::{CeremonyArguments, UNREACHABLE, find_way, time_lim
 use super::ceremony_progress;
 use super::ceremony_progress::{ProgressPrinter, Steps};
 use super::transfer::confirm;
+use crate::container;
 use crate::data_folder::{cluster_folder, data_folder};
 use crate::given::path;
 use crate::installation::installation;
@@ -379,6 +380,15 @@ fn retire(old: &Path) {
 /// directory, the new one has to take its place there.
 fn how_to_start(old: &Path, new: &Path) -> String {
     let Some(node) = parent_data_directory(old) else {
+        // A container always starts the same directory, so the new cluster has to move there.
+        if container::is_detected() {
+            let [old, new] = [old, new].map(output::argument);
+            return format!(
+                "Put the new cluster in place of the old one, and start the node. Run this in the \
+                 container:\n  mv -T {old} {old}-$(date +%s) && mv -T {new} {old} && hearth run \
+                 --data-dir {old}"
+            );
+        }
         return format!("Start the new node: hearth run --data-dir {}", output::argument(new));
     };
     format!(
@@ -395,6 +405,7 @@ fn how_to_start(old: &Path, new: &Path) -> String {
 fn how_to_back_up(old: &Path, new: &Path) -> String {
     let folder = match (parent_data_directory(old), new.file_name()) {
         (Some(node), Some(name)) => node.join(CLUSTERS).join(name),
+        (None, _) if container::is_detected() => old.to_owned(),
         _ => new.to_owned(),
     };
     format!("hearth backup create FILE --data-dir {}", output::argument(&folder))
