@@ -27,7 +27,7 @@ use hearth_api::view::{ClusterStage, NodeState, NodeView};
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_runtime::run_blocking;
 use hearth_settings::SettingsHandle;
-use hearth_settings::this_computer::{closed_local_port, foreign_addresses};
+use hearth_settings::this_computer::foreign_addresses;
 use hearth_setup::forming::{FormingHandle, LobbyOrder};
 use hearth_ssv_node::backup::key_facts;
 use hearth_ssv_owner::committee::CommitteeService;
@@ -54,19 +54,26 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 const BACKUP_INTERVAL: Duration = Duration::from_secs(3);
 /// Time between two checks of a planned consolidation on the chain.
 const CONSOLIDATION_CHECK_INTERVAL: Duration = Duration::from_secs(600);
+/// How long the health checks wait for a new result from the execution client.
+const RECHECK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The source validator of the planned consolidation, or `None` until the chain allows it.
 type DueConsolidation = Option<(ValidatorIndex, ValidatorPubkey)>;
 
 /// Wraps the API handler, and wakes the [`FactCollector`] after each request that changes
-/// something.
+/// something. Before the health checks, it also has the execution client checked again.
 pub(crate) struct ChangeNotifyingHandler {
     pub(crate) handler: Arc<ApiHandler>,
+    pub(crate) facts: Arc<FactCollector>,
     pub(crate) changed: Arc<Notify>,
 }
 
 impl Responder for ChangeNotifyingHandler {
     async fn respond(self: Arc<Self>, request: Request) -> Result<Value, UiError> {
+        if matches!(request, Request::Checks(_)) {
+            let _too_slow = timeout(RECHECK_TIMEOUT, self.facts.recheck_execution_client()).await;
+        }
+
         let may_change_node = request.acts();
         let reply = Box::pin(Arc::clone(&self.handler).respond(request)).await;
         if may_change_node {
@@ -125,6 +132,16 @@ impl FactCollector {
             self.follow_consolidation(),
             self.execution_probe.run(&self.changed)
         );
+    }
+
+    /// Probes the execution client now, and returns once the status view has the result.
+    async fn recheck_execution_client(&self) {
+        self.execution_probe.repeat().await;
+
+        let mut views = self.publisher.watch();
+        while views.current().node.execution_client != self.execution_probe.result()
+            && views.changed().await
+        {}
     }
 
     /// Collects the facts in a loop, and sends them to the status view whenever they've changed.
@@ -209,6 +226,7 @@ impl FactCollector {
         let has_name = !in_effect.nickname.is_empty()
             || self.settings.show().await.is_ok_and(|saved| !saved.settings.nickname.is_empty());
         let settings = self.find_suspicious_settings().await;
+        self.execution_probe.set_url(self.settings.execution_client());
         OwnerFacts {
             has_name,
             asks_awake: in_effect.keep_awake.is_none(),
@@ -218,6 +236,7 @@ impl FactCollector {
             keys,
             operator_key,
             consolidation: *self.consolidation.borrow(),
+            execution_client: self.execution_probe.result(),
             settings,
         }
     }
@@ -232,20 +251,10 @@ impl FactCollector {
             }
         }
 
-        let node_settings = self.settings.clone();
-        self.execution_probe.set_url(node_settings.execution_client());
-        let execution_diagnosis = self.execution_probe.diagnosis();
-
+        let public_ip = self.settings.in_effect().ssv.public_ip;
         let find = move || {
-            let closed_execution_port =
-                node_settings.execution_client().as_deref().and_then(closed_local_port);
-            let public_ip = node_settings.in_effect().ssv.public_ip;
-            Ok::<_, UiError>(DoubtfulSettings {
-                foreign_addresses: describe_foreign_addresses(&handles),
-                closed_execution_port,
-                execution_diagnosis,
-                public_ip,
-            })
+            let foreign_addresses = describe_foreign_addresses(&handles);
+            Ok::<_, UiError>(DoubtfulSettings { foreign_addresses, public_ip })
         };
         run_blocking(find).await.unwrap_or_default()
     }

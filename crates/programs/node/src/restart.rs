@@ -141,14 +141,19 @@ impl RestartTask {
             .find(|request| !request.granted)
             .map(|request| request.sentence.clone());
         let timing = view.node.restart.as_ref().map(|restart| restart.sentence.clone());
+        // Without a time to restart, the node has no duties that a cluster could lose.
+        let consequence =
+            if timing.is_some() { describe_stop_effect(&view) } else { String::new() };
 
         let sentence = if self.restart.is_cancelled() {
             text!("restart.begins")
         } else if waiting {
             awaiting_approval.or(timing).unwrap_or_else(|| text!("restart.soon"))
+        } else if matches!(view.node.state, NodeState::Starting { .. }) {
+            text!("restart.notSigning")
         } else {
             timing.unwrap_or_else(|| text!("restart.anyTime"))
         };
-        RestartReply { waiting, sentence, consequence: describe_stop_effect(&view) }
+        RestartReply { waiting, sentence, consequence }
     }
 }

@@ -1882,6 +1882,13 @@ export type ExecutionReadiness = {
   outdated: Array<string>,
   /** Clients that gave no conclusive response, or that are on another network. */
   unknown: Array<string>, };
+export type ExecutionClientState = { "kind": "responds", chain_id: number, } | { "kind": "port_closed", port: number, } | { "kind": "unusable",
+  /** The cause, as a sentence without its full stop. */
+  reason: string, };
+
+export type ExecutionClientView = {
+  /** The client's address, without credentials. */
+  url: string, state: ExecutionClientState, };
 
 export type ExitDetail = {
   /** Numbers of the operators that have signed the exit. */
@@ -2467,7 +2474,11 @@ export type Measured = { "check": "clock",
   /** Whether another beacon node is standing in while this one can't be used. */
   replaced: boolean,
   /** The error, if the beacon node's blocks can't be read. */
-  blocks_error?: string, } | { "check": "reachability",
+  blocks_error?: string, } | { "check": "execution_client",
+  /** Its address, and how it responded. */
+  client: ExecutionClientView,
+  /** The beacon nodes' network, once it's known. */
+  network: string | null, } | { "check": "reachability",
   /** Operators that have opened a connection to this node, which proves that it's reachable
  * for them. */
   dialled_in: Array<string>,
@@ -2677,6 +2688,8 @@ export type NodeInfo = {
   clients: ClientsView | null,
   /** The latest check of the execution clients' fork schedules. `None` before the first one. */
   execution_readiness?: ExecutionReadiness,
+  /** The execution client in its settings. `None` if there is none, or until it has been checked. */
+  execution_client?: ExecutionClientView,
   /** The SSV operator that the node runs, if any. */
   ssv_operator?: SsvOperatorView,
   /** Transactions that change the stake. */

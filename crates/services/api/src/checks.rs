@@ -1,5 +1,5 @@
-//! Checks of the node's environment: the clock, beacon nodes, reachability, disk, memory, sleep,
-//! power, and whether the node starts after a reboot.
+//! Checks of the node's environment: the clock, Ethereum clients, reachability, disk, memory,
+//! sleep, power, and whether the node starts after a reboot.
 //!
 //! The results are shown during setup, before the node has a cluster, and in the app at any time.
 //! `hearth-status` grades the measurements and writes the text.
@@ -79,6 +79,13 @@ pub enum Measured {
         #[cfg_attr(test, ts(optional))]
         blocks_error: Option<String>,
     },
+    /// The execution client in the settings.
+    ExecutionClient {
+        /// Its address, and how it responded.
+        client: ExecutionClientView,
+        /// The beacon nodes' network, once it's known.
+        network: Option<String>,
+    },
     /// Whether other operators can reach this node.
     Reachability {
         /// Operators that have opened a connection to this node, which proves that it's reachable
@@ -152,6 +159,31 @@ pub enum Measured {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
         guarded_folder: Option<String>,
+    },
+}
+
+/// The result of the latest request for the execution client's chain ID.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ExecutionClientView {
+    /// The client's address, without credentials.
+    pub url: String,
+    pub state: ExecutionClientState,
+}
+
+/// How an execution client responded.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum ExecutionClientState {
+    /// It reported its chain ID.
+    Responds { chain_id: u64 },
+    /// Its address is on the node's computer, and nothing is listening on that port.
+    PortClosed { port: u16 },
+    /// The request failed in another way.
+    Unusable {
+        /// The cause, as a sentence without its full stop.
+        reason: String,
     },
 }
 

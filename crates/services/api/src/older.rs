@@ -53,7 +53,8 @@ const FORCE_EXIT_LINK_LEVEL: u32 = 25;
 
 /// The checks that were added after level 0, with their levels. They are left out for older
 /// clients.
-const CHECKS: &[(&str, u32)] = &[("reboot", 16), ("ssv_peers", 16), ("ssv_registry", 16)];
+const CHECKS: &[(&str, u32)] =
+    &[("reboot", 16), ("ssv_peers", 16), ("ssv_registry", 16), ("execution_client", 26)];
 
 /// Rewrites `message` in place, so that a client at this API level can read it.
 pub(crate) fn translate(message: &mut Value, level: u32) {

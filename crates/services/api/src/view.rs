@@ -22,7 +22,7 @@ use crate::alerts::{Alert, AlertKind};
 use crate::beacons::BeaconView;
 use crate::channels::{ChannelView, NotificationSettings};
 use crate::charter::BudgetStatus;
-use crate::checks::{Check, KeepAwake, RouterState};
+use crate::checks::{Check, ExecutionClientView, KeepAwake, RouterState};
 use crate::clients::ClientsView;
 use crate::deposit::{BackupCheck, ChainCheck, DepositView, LockCheck};
 use crate::disclosure::NodeCondition;
@@ -137,6 +137,10 @@ pub struct NodeInfo {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub execution_readiness: Option<ExecutionReadiness>,
+    /// The execution client in its settings. `None` if there is none, or until it has been checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub execution_client: Option<ExecutionClientView>,
     /// The SSV operator that the node runs, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]

@@ -336,7 +336,10 @@ impl StatusTask {
             }
             StatusEvent::Finalizes(finalizes) => self.view.node.lacks_finality = !finalizes,
             StatusEvent::Machine(machine) => self.machine = machine,
-            StatusEvent::Owner(facts) => self.owner = Some(facts),
+            StatusEvent::Owner(facts) => {
+                self.view.node.execution_client.clone_from(&facts.execution_client);
+                self.owner = Some(facts);
+            }
             StatusEvent::Awake(awake) => self.view.node.awake = awake,
             StatusEvent::Updates(updates) => self.view.node.updates = *updates,
             StatusEvent::Stake(stake) => self.view.node.stake = *stake,

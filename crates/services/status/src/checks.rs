@@ -1,4 +1,4 @@
-//! The node's health checks: its clock, beacon nodes, connectivity, disk, memory and power.
+//! The node's health checks: its clock, Ethereum clients, connectivity, disk, memory and power.
 //!
 //! The node takes the measurements. This module turns each one into a [`Check`] with a grade (good,
 //! unknown, amber or red), a sentence about the result, why it matters, and a suggested action.
@@ -9,12 +9,13 @@ pub(crate) use words::{beacon_remedy, beacon_state};
 
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::checks::{
-    AfterReboot, Check, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState,
-    SleepSetting,
+    AfterReboot, Check, ClockSource, ExecutionClientState, Grade, KeepAwake, Measured, PowerSource,
+    RouterState, SleepSetting,
 };
+use hearth_api::clients::ClientsStage;
 use hearth_api::view::{ClusterView, ConnectionPath, NodeView};
 use hearth_text::{joined, text};
-use hearth_types::ClockAccuracy;
+use hearth_types::{ClockAccuracy, Network};
 
 /// Measurements of the node's computer. The other checks use the node's view (the snapshot of its
 /// state).
@@ -97,6 +98,19 @@ fn grade(measured: &Measured) -> Grade {
                 _ => Grade::Red,
             }
         }
+        Measured::ExecutionClient { ref client, ref network } => match client.state {
+            ExecutionClientState::Responds { chain_id } => {
+                if is_other_network(chain_id, network.as_deref()) {
+                    Grade::Red
+                } else {
+                    Grade::Good
+                }
+            }
+            // The client may only be restarting. If duties depend on it, another check fails too.
+            ExecutionClientState::PortClosed { .. } | ExecutionClientState::Unusable { .. } => {
+                Grade::Amber
+            }
+        },
         // Only an inbound connection proves that other operators can reach this node.
         Measured::Reachability { ref dialed_in, .. } if !dialed_in.is_empty() => Grade::Good,
         Measured::Reachability { direct: 0, relayed: 1.., .. } => Grade::Amber,
@@ -137,6 +151,12 @@ fn grade(measured: &Measured) -> Grade {
     }
 }
 
+/// Whether `chain_id` is known not to belong to the network with this name. The chain ID of a
+/// custom network isn't known here.
+fn is_other_network(chain_id: u64, network: Option<&str>) -> bool {
+    Network::public().any(|it| network == Some(it.name.as_str()) && it.chain_id != chain_id)
+}
+
 /// Returns all checks that apply to this node, in display order.
 pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
     let mut measurements = vec![measure_clock(&view.clusters, machine)];
@@ -154,6 +174,8 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
             blocks_error: None,
         });
     }
+
+    measurements.extend(measure_execution_client(view));
 
     let clusters = Vec::from_iter(view.without_committees());
     if !clusters.is_empty() || view.node.ssv_operator.is_none() {
@@ -257,6 +279,15 @@ fn measure_beacon_node(beacon: &BeaconView, none_usable: bool) -> Measured {
         replaced: beacon.state.usable() == Some(false) && !none_usable,
         blocks_error: beacon.blocks_error.clone(),
     }
+}
+
+fn measure_execution_client(view: &NodeView) -> Option<Measured> {
+    // Until they're ready, the clients that Hearth runs have their own progress and alerts.
+    if view.node.clients.as_ref().is_some_and(|clients| clients.stage != ClientsStage::Ready) {
+        return None;
+    }
+    let client = view.node.execution_client.clone()?;
+    Some(Measured::ExecutionClient { client, network: view.network_name() })
 }
 
 fn measure_reachability(clusters: &[&ClusterView]) -> Measured {

@@ -12,7 +12,7 @@ mod tasks;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::checks::AfterReboot;
+use hearth_api::checks::{AfterReboot, ExecutionClientView};
 use hearth_api::cluster::ValidatorDetail;
 use hearth_api::committee::Committee;
 use hearth_api::forming::{Forming, FormingStage};
@@ -49,6 +49,8 @@ pub struct OwnerFacts {
     pub operator_key: Option<OperatorKeyFacts>,
     /// The source validator of a planned consolidation, for as long as the chain allows it.
     pub consolidation: Option<(ValidatorIndex, ValidatorPubkey)>,
+    /// The execution client in the settings, once it has been checked.
+    pub execution_client: Option<ExecutionClientView>,
     /// Settings that may come from another computer.
     pub settings: DoubtfulSettings,
 }
@@ -58,11 +60,6 @@ pub struct OwnerFacts {
 pub struct DoubtfulSettings {
     /// A sentence for each listen address that this computer doesn't have.
     pub foreign_addresses: Vec<String>,
-    /// The local port that is configured for the execution client, if nothing is listening there.
-    pub closed_execution_port: Option<u16>,
-    /// Cause and remedy, if something other than the JSON-RPC API answers at the execution client's
-    /// address.
-    pub execution_diagnosis: Option<String>,
     /// The IP address that the SSV operator is configured to advertise, instead of the one that its
     /// peers see.
     pub public_ip: Option<std::net::IpAddr>,

@@ -7,6 +7,7 @@
 //! ```text
 //! health.rs          the health of each cluster and of the node
 //! own_part.rs        the health of a node that runs as an SSV operator
+//! verdict.rs         whether the node is signing, and whether it should be
 //! affected.rs        which open alerts affect a cluster
 //! operator_state.rs  whether an operator is signing
 //! presence.rs        who is signing right now, for decisions in other crates
@@ -55,6 +56,7 @@ mod replay;
 mod required_forks;
 mod restart;
 mod runbook;
+mod verdict;
 
 pub use alerts::{
     Absence, AlertEngine, FeeEvent, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus,
@@ -87,3 +89,4 @@ pub use replay::what_if;
 pub use required_forks::RequiredForks;
 pub use restart::{AwaitedBlocks, RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};
 pub use runbook::{Situation, describe_cost_of_waiting, handbook, is_alert_code, runbook};
+pub use verdict::{NodeVerdict, node_verdict};

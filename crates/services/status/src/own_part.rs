@@ -33,7 +33,10 @@ pub(crate) fn operator_health(view: &NodeView) -> Option<Health> {
     Some(Health { state, sentence, ..Health::default() })
 }
 
-fn assess_operator(operator: &SsvOperatorView, view: &NodeView) -> (HealthState, String) {
+pub(crate) fn assess_operator(
+    operator: &SsvOperatorView,
+    view: &NodeView,
+) -> (HealthState, String) {
     let is_open = |alert: &&Alert| {
         alert.cluster.is_none()
             && alert.severity > Severity::Info

@@ -3,8 +3,12 @@
 
 use std::time::Duration;
 
+use hearth_api::checks::{ExecutionClientState, ExecutionClientView};
+use hearth_api::error::UiError;
 use hearth_api::text::plain;
 use hearth_beacon::ExecutionClient;
+use hearth_runtime::run_blocking;
+use hearth_settings::this_computer::closed_local_port;
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 
@@ -14,50 +18,75 @@ const HEALTHY_INTERVAL: Duration = Duration::from_secs(1_800);
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_DIAGNOSIS_LENGTH: usize = 600;
 
-/// Periodically asks the execution client for its chain ID, and keeps a diagnosis if the response
-/// is unexpected.
+/// Periodically asks the execution client for its chain ID, and keeps the result.
 #[derive(Default)]
 pub(super) struct ExecutionProbe {
     url: watch::Sender<Option<String>>,
-    diagnosis: watch::Sender<Option<String>>,
+    result: watch::Sender<Option<ExecutionClientView>>,
 }
 
 impl ExecutionProbe {
     /// Checks this address from now on.
     pub(super) fn set_url(&self, url: Option<String>) {
         if *self.url.borrow() != url {
-            self.diagnosis.send_replace(None);
+            self.result.send_replace(None);
             self.url.send_replace(url);
         }
     }
 
-    /// Explains what's wrong and how to fix it, if the latest response was unexpected.
-    pub(super) fn diagnosis(&self) -> Option<String> {
-        self.diagnosis.borrow().clone()
+    /// The result of the latest request.
+    pub(super) fn result(&self) -> Option<ExecutionClientView> {
+        self.result.borrow().clone()
     }
 
-    /// Probes in a loop, and notifies `changed` whenever the diagnosis changes. Runs until the
-    /// future is dropped, which is safe at any point.
+    /// Has [`Self::run`] repeat the request now, and waits for the result. Safe to drop.
+    pub(super) async fn repeat(&self) {
+        if self.url.borrow().is_none() {
+            return;
+        }
+        let mut results = self.result.subscribe();
+        self.url.send_modify(|_| {});
+        let _never_closed = results.changed().await;
+    }
+
+    /// Probes in a loop, and notifies `changed` whenever the result changes. Runs until the future
+    /// is dropped, which is safe at any point.
     pub(super) async fn run(&self, changed: &Notify) {
         let mut urls = self.url.subscribe();
         loop {
             let url = urls.borrow_and_update().clone();
-            let client = url.and_then(|url| ExecutionClient::new(url.parse().ok()?).ok());
-            let error = match client {
-                Some(client) => Box::pin(client.chain_id()).await.err(),
+            let result = match url {
+                Some(url) => Box::pin(probe(url)).await,
                 None => None,
             };
-            let interval = if error.is_some() { RETRY_INTERVAL } else { HEALTHY_INTERVAL };
+            let interval = match result.as_ref().map(|client| &client.state) {
+                Some(ExecutionClientState::Responds { .. }) | None => HEALTHY_INTERVAL,
+                Some(_) => RETRY_INTERVAL,
+            };
 
-            let diagnosis = error.and_then(|error| error.diagnosis());
-            let diagnosis =
-                diagnosis.map(|diagnosis| plain(&diagnosis.to_string(), MAX_DIAGNOSIS_LENGTH));
-            let previous = self.diagnosis.send_replace(diagnosis.clone());
-            if previous != diagnosis {
+            let previous = self.result.send_replace(result.clone());
+            if previous != result {
                 changed.notify_one();
             }
 
             let _unchanged = timeout(interval, urls.changed()).await;
         }
     }
+}
+
+async fn probe(url: String) -> Option<ExecutionClientView> {
+    let client = ExecutionClient::new(url.parse().ok()?).ok()?;
+
+    // The request would be retried for a while, so look for the most common mistake first.
+    let closed_port = run_blocking(move || Ok::<_, UiError>(closed_local_port(&url))).await;
+    let state = match closed_port {
+        Ok(Some(port)) => ExecutionClientState::PortClosed { port },
+        _ => match client.chain_id().await {
+            Ok(chain_id) => ExecutionClientState::Responds { chain_id },
+            Err(error) => ExecutionClientState::Unusable {
+                reason: plain(&error.describe(), MAX_DIAGNOSIS_LENGTH),
+            },
+        },
+    };
+    Some(ExecutionClientView { url: client.name().to_string(), state })
 }

@@ -42,13 +42,15 @@ impl Socket {
         // The handler notifies this after each request that may change something, so that the facts
         // behind the setup checklist are read again.
         let changed = Arc::default();
+        let facts = Arc::new(FactCollector::new(node, &changed));
         tasks.start(
             "the list of next steps",
-            (FactCollector::new(node, &changed), node.events().clone()),
+            (Arc::clone(&facts), node.events().clone()),
             |(facts, events)| Box::pin(facts.run(events.clone())),
         );
 
-        let handler = ChangeNotifyingHandler { handler: Arc::new(ApiHandler::new(node)), changed };
+        let handler =
+            ChangeNotifyingHandler { handler: Arc::new(ApiHandler::new(node)), facts, changed };
         let serving = serve(node, PracticeGuard::new(handler, node.settings().in_effect()));
         Self { serving, tasks, closing: node.base.close_socket.clone() }
     }

@@ -36,6 +36,7 @@ pub(super) fn finding(check: &Check) -> Option<Finding> {
         // Beacon nodes and operators get their findings from the view itself. The computer's
         // settings don't raise alerts.
         Measured::BeaconNode { .. }
+        | Measured::ExecutionClient { .. }
         | Measured::Reachability { .. }
         | Measured::Reboot { .. }
         | Measured::SsvPeers { .. }

@@ -3,11 +3,13 @@
 
 use hearth_api::beacons::{AddressProblem, BeaconState, ClientApi, UnexpectedResponse};
 use hearth_api::checks::{
-    AfterReboot, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
+    AfterReboot, ClockSource, ExecutionClientState, ExecutionClientView, Grade, KeepAwake,
+    Measured, PowerSource, RouterState, SleepSetting,
 };
 use hearth_text::{joined, text};
+use hearth_types::Network;
 
-use super::grade;
+use super::{grade, is_other_network};
 
 pub(super) struct CheckTexts {
     pub(super) title: String,
@@ -63,6 +65,9 @@ pub(super) fn describe_measurement(measured: &Measured) -> CheckTexts {
                 text!("check.beaconNode.choose")
             }),
         },
+        Measured::ExecutionClient { client, network } => {
+            describe_execution_client(client, network.as_deref())
+        }
         Measured::Reachability { dialed_in, direct, relayed, others, router } => CheckTexts {
             title: text!("check.reachability.title"),
             found: describe_reachability(dialed_in, *direct, *relayed, *others, router),
@@ -222,6 +227,39 @@ pub(crate) fn beacon_remedy(
         BeaconState::UnexpectedResponse => {
             unexpected.unwrap_or(UnexpectedResponse::ServerError).remedy(ClientApi::Beacon) + "."
         }
+    }
+}
+
+fn describe_execution_client(client: &ExecutionClientView, network: Option<&str>) -> CheckTexts {
+    let url = &client.url;
+    let (found, remedy) = match &client.state {
+        ExecutionClientState::Responds { chain_id } => {
+            let chain = match Network::public().find(|it| it.chain_id == *chain_id) {
+                Some(public) => public.name,
+                None => text!("check.executionClient.chain", chain_id),
+            };
+            match network {
+                Some(network) if is_other_network(*chain_id, Some(network)) => (
+                    text!("check.executionClient.otherNetwork", url, chain, network),
+                    Some(text!("check.executionClient.chooseOther", network)),
+                ),
+                _ => (text!("check.executionClient.found", url, chain), None),
+            }
+        }
+        ExecutionClientState::PortClosed { port } => (
+            text!("check.executionClient.closedPort", port),
+            Some(text!("check.executionClient.start")),
+        ),
+        ExecutionClientState::Unusable { reason } => (
+            text!("task.unusableExecutionClient", diagnosis = reason),
+            Some(text!("check.executionClient.checkAddress")),
+        ),
+    };
+    CheckTexts {
+        title: text!("check.executionClient.title"),
+        found,
+        why: text!("check.executionClient.why"),
+        remedy,
     }
 }
 

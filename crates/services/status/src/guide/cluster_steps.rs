@@ -57,8 +57,7 @@ pub(super) fn cluster_steps(
             let command = match forming.stage {
                 FormingStage::Defining => "hearth cluster join --definition FILE",
                 FormingStage::Refused => "hearth cluster cancel",
-                _ if forming.me == ORGANIZER => "hearth cluster create",
-                _ => "hearth cluster join",
+                _ => "hearth cluster continue",
             };
 
             // The validators of a changed cluster or of split keys have already been deposited.

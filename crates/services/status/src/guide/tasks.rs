@@ -7,8 +7,7 @@
 
 use hearth_api::alerts::{Alert, AlertKind, Severity};
 use hearth_api::beacons::BeaconState;
-use hearth_api::checks::KeepAwake;
-use hearth_api::clients::ClientsStage;
+use hearth_api::checks::{Grade, KeepAwake, Measured};
 use hearth_api::cluster::{ValidatorDetail, ValidatorStage};
 use hearth_api::exit::ExitStage;
 use hearth_api::feature::Feature;
@@ -273,12 +272,10 @@ fn settings_tasks(view: &NodeView, settings: &DoubtfulSettings) -> Vec<OwnerTask
     let task = |rank, text| node_task(rank, Subject::Setting, text);
     let mut tasks =
         Vec::from_iter(settings.foreign_addresses.iter().map(|text| task(Warning, text.clone())));
-    // Clients that Hearth runs have their own alerts.
-    if view.node.clients.as_ref().is_none_or(|clients| clients.stage == ClientsStage::Ready) {
-        if let Some(port) = settings.closed_execution_port {
-            tasks.push(task(Question, text!("task.closedExecutionPort", port)));
-        } else if let Some(diagnosis) = &settings.execution_diagnosis {
-            tasks.push(task(Question, text!("task.unusableExecutionClient", diagnosis)));
+    for check in &view.checks {
+        if let (Measured::ExecutionClient { .. }, Some(remedy)) = (&check.measured, &check.remedy) {
+            let rank = if check.grade == Grade::Red { Warning } else { Question };
+            tasks.push(task(rank, format!("{} {remedy}", check.found)));
         }
     }
     if let Some(address) = settings.public_ip

@@ -39,10 +39,9 @@ fn guided(facts: &Value) -> NodeView {
         keys,
         operator_key: from_value(facts["operator_key"].clone()).unwrap(),
         consolidation: from_value(facts["consolidation"].clone()).unwrap(),
+        execution_client: None,
         settings: DoubtfulSettings {
             foreign_addresses: from_value(facts["foreign_addresses"].clone()).unwrap_or_default(),
-            closed_execution_port: from_value(facts["closed_execution_port"].clone()).unwrap(),
-            execution_diagnosis: from_value(facts["execution_diagnosis"].clone()).unwrap(),
             public_ip: None,
         },
     };
@@ -196,19 +195,35 @@ fn names_from_a_lobby_are_short_and_plain() {
 fn settings_of_another_computer_are_tasks() {
     let mut facts = facts_with(&table(), &json!([]));
     facts["foreign_addresses"] = json!(["192.0.2.20 is not here."]);
-    facts["closed_execution_port"] = json!(8545);
     let mut tasks = guided(&facts).node.tasks.unwrap();
     tasks.retain(|task| task.subject == TaskSubject::Setting);
-    assert!(
-        tasks[0].text.contains("192.0.2.20") && tasks[1].text.contains("port 8545"),
-        "{tasks:?}"
-    );
+    assert!(tasks[0].text.contains("192.0.2.20"), "{tasks:?}");
 }
 
 #[test]
-fn unexpected_response_of_the_execution_client_is_a_task() {
-    let mut facts = facts_with(&table(), &json!([]));
-    facts["execution_diagnosis"] = json!("http://nas:8545 denies access");
-    let tasks = guided(&facts).node.tasks.unwrap();
-    assert!(tasks.iter().any(|task| task.text.contains("nas:8545 denies access")), "{tasks:?}");
+fn problem_with_the_execution_client_is_a_task() {
+    use hearth_api::tasks::TaskRank::{Question, Warning};
+
+    let responds = |chain_id: u64| json!({"kind": "responds", "chain_id": chain_id});
+    let denies = json!({"kind": "unusable", "reason": "http://nas:8545 denies access"});
+    for (state, network, expected) in [
+        (responds(560_048), "hoodi", None),
+        (responds(77), "custom network", None),
+        (responds(1), "hoodi", Some((Warning, "is on mainnet, but your beacon node is on hoodi"))),
+        (responds(77), "hoodi", Some((Warning, "is on chain 77, but"))),
+        (json!({"kind": "port_closed", "port": 8545}), "hoodi", Some((Question, "port 8545"))),
+        (denies, "hoodi", Some((Question, "nas:8545 denies access"))),
+    ] {
+        let client = json!({"url": "http://nas:8545", "state": state});
+        let measured = json!({"check": "execution_client", "client": client, "network": network});
+        let mut facts = facts_with(&table(), &json!([]));
+        facts["view"]["checks"] = json!([crate::check(from_value(measured).unwrap())]);
+
+        let tasks = guided(&facts).node.tasks.unwrap();
+        let task = tasks.iter().find(|task| task.subject == TaskSubject::Setting);
+        assert_eq!(task.map(|task| task.rank), expected.map(|(rank, _)| rank), "{state}");
+        if let (Some(task), Some((_, words))) = (task, expected) {
+            assert!(task.text.contains(words), "{task:?}");
+        }
+    }
 }
