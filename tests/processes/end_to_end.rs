@@ -252,6 +252,8 @@ fn commands_show_and_stop_a_running_node() {
     let status = ask(&["status"]);
     assert_eq!(status.status.code(), Some(3), "{}", output_text(&status));
     assert!(output_text(&status).contains(&nowhere), "{}", output_text(&status));
+    assert_eq!(ask(&["doctor"]).status.code(), Some(3));
+    assert_eq!(json(&["doctor"])["verdict"], "failing");
     let view = json(&["status"]);
     assert_eq!(view["clusters"][0]["seats"].as_array().map(Vec::len), Some(4), "{view:#}");
     assert_eq!(view["clusters"][0]["seats"][0]["me"], true, "{view:#}");
@@ -341,7 +343,7 @@ fn commands_find_the_node_of_the_app_before_it_has_a_cluster() {
 }
 
 #[test]
-fn restart_names_the_reason_if_the_node_waits_for_a_beacon_node() {
+fn restart_names_the_reason_if_the_node_cannot_sign() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let (data_dir, nowhere, mut node) = waiting_node(folder.path());
     let mut command = Command::new(hearth());
@@ -367,6 +369,12 @@ fn restart_names_the_reason_if_the_node_waits_for_a_beacon_node() {
     // Exit code 3: it responds, but does not sign.
     assert_eq!(restarted.status.code(), Some(3), "{text}");
     assert!(text.contains("no beacon node is set"), "{text}");
+
+    std::fs::write(Path::new(&data_dir).join("cluster-lock.json"), "{}").expect("it is ours");
+    let restarted = run(&["restart", "--yes", "--data-dir", &data_dir]);
+    let text = output_text(&restarted);
+    assert_eq!(restarted.status.code(), Some(3), "{text}");
+    assert!(text.contains("The cluster in node0 isn't running"), "{text}");
     node.terminate();
     assert!(node.wait(), "{}", node.log());
 }

@@ -134,6 +134,7 @@ async fn logs_metrics_and_responses_contain_no_secret() {
         }
         for question in [
             &["status"][..],
+            &["status", "--verbose"],
             &["duties"],
             &["alerts"],
             &["logs", "--lines", "1000"],

@@ -65,7 +65,7 @@ enum Command {
     ///
     /// Exit codes: 0 if the node is signing, 3 if it isn't, and 1 if it doesn't respond.
     #[command(
-        after_help = "Examples:\n  hearth status\n  hearth status --follow\n  hearth status --json"
+        after_help = "Examples:\n  hearth status\n  hearth status --verbose\n  hearth status --follow\n  hearth status --json"
     )]
     Status(status::Arguments),
     /// Show your node's log.
@@ -83,8 +83,8 @@ enum Command {
     /// restart. If the node then has to wait for a beacon node, the command waits too, for up to
     /// ten minutes.
     ///
-    /// Exit codes: 0 if the node is running again, 3 if it's still waiting for a beacon node, and 1
-    /// if it hasn't restarted.
+    /// Exit codes: 0 if the node is running again, 3 if a cluster didn't load or the node is still
+    /// waiting for a beacon node, and 1 if it hasn't restarted.
     #[command(after_help = "Examples:\n  hearth restart --when-safe\n  hearth restart --yes")]
     Restart(restart::Arguments),
     /// Check for a new release, and install it.
@@ -95,11 +95,13 @@ enum Command {
     Update(update::Arguments),
     /// Check your node's setup, and explain any problems.
     ///
-    /// Without a subcommand, this checks the clock, beacon nodes, reachability, disk, sleep and
-    /// power settings. To find out why a duty was missed, use: hearth validator duties --misses
+    /// Without a subcommand, this checks the clock, Ethereum clients, reachability, disk, sleep and
+    /// power settings. It also lists alerts, open tasks and the warnings in the log. To find out
+    /// why a duty was missed, use: hearth validator duties --misses
     ///
-    /// Exit codes: 0 if the node can perform its duties, 3 if it can't, and 1 if it doesn't
-    /// respond.
+    /// Exit codes: 3 if the node isn't signing although it should or if a check fails, 1 if the
+    /// node doesn't respond, and 0 otherwise. Having no cluster, a pending deposit or a planned
+    /// wait isn't a failure.
     #[command(
         after_help = "Examples:\n  hearth doctor\n  hearth doctor beacons\n  hearth doctor report"
     )]

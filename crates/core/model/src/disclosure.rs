@@ -137,8 +137,9 @@ pub struct NodeCondition {
     /// Whether the node's owner has tested a backup. `None` if the node doesn't report this.
     #[serde(default)]
     pub backup_tested: Option<bool>,
-    /// The start time of the newest fork that any of the node's beacon nodes has scheduled. `None`
-    /// if the node doesn't report this.
+    /// The start time of the newest fork that any of the node's beacon nodes has scheduled, or of
+    /// the fork before the one that its execution client lacks. `None` if the node doesn't report
+    /// this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub newest_fork_ms: Option<u64>,

@@ -14,9 +14,10 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{SettingsReply, SettingsRequest};
 use hearth_api::view::{NodeState, NodeView};
-use tokio::time::{sleep, timeout};
+use hearth_status::RESTART_MS;
+use tokio::time::{Instant, sleep, timeout};
 
-use crate::commands::status::{NOT_SIGNING, beacon_line};
+use crate::commands::status::{NOT_SIGNING, beacon_line, left_out_line};
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
 use crate::output::print_json;
@@ -24,6 +25,9 @@ use crate::prompt::ask_to_confirm;
 
 /// How long to wait for the node to come back after it has shut down.
 const MAX_WAIT: Duration = Duration::from_secs(600);
+/// How long the node may be gone before it counts as stopped. A node that was started without
+/// `--wait-for-cluster` exits if none of its clusters loads.
+const MAX_ABSENCE: Duration = Duration::from_millis(RESTART_MS);
 /// How often to check whether a pending restart has been canceled.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// How often to try reaching the restarted node.
@@ -89,7 +93,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 output::stderr_line("The request was canceled, so the node won't restart.");
                 return Ok(ExitCode::FAILURE);
             };
-            if view.node.state != NodeState::Running {
+            for failed in &view.left_out {
+                output::stderr_line(left_out_line(failed));
+            }
+            if view.node.state != NodeState::Running || !view.left_out.is_empty() {
                 code = ExitCode::from(NOT_SIGNING);
             } else if !arguments.node.json {
                 output::line("The node is running again.");
@@ -134,11 +141,18 @@ async fn next_run(
     let mut last = None;
     let is_back = async {
         let mut waiting = 0;
+        let mut last_seen = Instant::now();
         loop {
-            if let Ok(mut node) = arguments.connect().await
+            let connected = match arguments.connect().await {
+                Err(error) if error.code != ErrorCode::NotRunning => None,
+                Err(stopped) if last_seen.elapsed() >= MAX_ABSENCE => return Err(stopped),
+                connected => connected.ok(),
+            };
+            if let Some(mut node) = connected
                 && let Ok(view) = node.status(StatusRequest {}).await
                 && view.node.started_ms != before
             {
+                last_seen = Instant::now();
                 let is_waiting = awaits_beacon_node(&mut node, &view).await;
                 waiting = if is_waiting { waiting + 1 } else { 0 };
                 if let NodeState::Starting { waiting_for } = &view.node.state
@@ -147,7 +161,7 @@ async fn next_run(
                     output::stderr_line(waiting_text(waiting_for, &view.beacons));
                 }
                 if is_over(&view, waiting) {
-                    return view;
+                    return Ok(view);
                 }
                 last = is_waiting.then_some(view);
             }
@@ -155,17 +169,19 @@ async fn next_run(
         }
     };
 
-    let ready = timeout(MAX_WAIT, is_back).await.ok();
+    let ready = timeout(MAX_WAIT, is_back).await.ok().transpose()?;
     let failed = || UiError::because(ErrorCode::TimedOut, "it hasn't responded since the restart");
     ready.or(last).map(Some).ok_or_else(failed)
 }
 
-/// Whether the command can stop waiting: the node is performing duties, or it has no beacon node
-/// until the user configures one.
+/// Whether the command can stop waiting: the node has started, a cluster didn't load, or the node
+/// has no beacon node until the user configures one. It never waits for a signature.
 ///
 /// `waiting` is the number of consecutive replies in which the node was waiting for a beacon node.
 fn is_over(view: &NodeView, waiting: u32) -> bool {
-    view.node.state == NodeState::Running || (waiting >= WAITING_ANSWERS && view.beacons.is_empty())
+    view.node.state == NodeState::Running
+        || !view.left_out.is_empty()
+        || (waiting >= WAITING_ANSWERS && view.beacons.is_empty())
 }
 
 /// Whether the node can't start its duties until a beacon node responds, or until the user
@@ -214,7 +230,7 @@ async fn wait_until_withdrawn(state: impl AsyncFn() -> Result<RestartReply, UiEr
 mod tests {
     use std::cell::RefCell;
 
-    use hearth_api::view::NodeInfo;
+    use hearth_api::view::{FailedCluster, NodeInfo};
 
     use super::*;
 
@@ -232,6 +248,12 @@ mod tests {
             let view = NodeView { node, beacons, ..NodeView::default() };
             assert_eq!(is_over(&view, waiting), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn command_does_not_wait_once_a_cluster_has_failed_to_load() {
+        let failed = FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None };
+        assert!(is_over(&NodeView { left_out: vec![failed], ..NodeView::default() }, 0));
     }
 
     #[tokio::test]

@@ -6,7 +6,7 @@
 
 mod earnings;
 pub(crate) mod own_part;
-mod to_do;
+pub(crate) mod to_do;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -16,6 +16,7 @@ use hearth_api::absence::AbsencesView;
 use hearth_api::alerts::{Alert, Suppression};
 use hearth_api::beacons::{BeaconState, BeaconView, ClientApi};
 use hearth_api::client::{Client, Subscription};
+use hearth_api::clients::ClientsStage;
 use hearth_api::commands::{KeysReply, KeysRequest, StatusRequest};
 use hearth_api::deposit::DepositStep;
 use hearth_api::duty::Mark;
@@ -26,7 +27,7 @@ use hearth_api::view::{
     ClusterStage, ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState,
     OperatorStatus,
 };
-use hearth_monitor::lifetime::Service;
+use hearth_status::{NodeVerdict, node_verdict};
 use hearth_types::ClockAccuracy;
 
 use crate::node::{NodeArguments, run_node_command};
@@ -51,6 +52,16 @@ pub(crate) struct Arguments {
     /// Also show what the other operators' nodes report about themselves.
     #[arg(long, conflicts_with = "follow")]
     operators: bool,
+    /// Also show the details of everything that's working, such as connections and earnings.
+    #[arg(long, short = 'v', conflicts_with = "follow")]
+    verbose: bool,
+}
+
+/// How much the status shows. Problems and open tasks are in both forms.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Detail {
+    Short,
+    Verbose,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -64,13 +75,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         if arguments.node.json {
             print_json(&view);
         } else {
-            output::line(text(&view, now_ms()));
+            let detail = if arguments.verbose { Detail::Verbose } else { Detail::Short };
+            output::line(text(&view, detail, now_ms()));
 
-            let service = if to_do::names_service(&view) {
-                Service::for_data_folder(&arguments.node.folder()).await
-            } else {
-                Service::Unknown
-            };
+            let service = to_do::service(&view, &arguments.node).await;
             to_do::lines(&view, service, |command| arguments.node.command(command))
                 .into_iter()
                 .for_each(output::line);
@@ -98,9 +106,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             if arguments.operators {
                 output::line(conditions(&view, now_ms()));
             }
+            if detail == Detail::Short && !view.clusters.is_empty() {
+                output::line("\nFor more details: hearth status --verbose");
+            }
         }
         crate::data_folder::mention_misplaced_node(&arguments.node.folder()).await;
-        Ok(exit_code(&view))
+
+        Ok(match node_verdict(&view) {
+            NodeVerdict::Ready => ExitCode::SUCCESS,
+            NodeVerdict::Waiting | NodeVerdict::Failing => ExitCode::from(NOT_SIGNING),
+        })
     })
 }
 
@@ -147,20 +162,9 @@ async fn follow(node: Client, json: bool) -> Result<ExitCode, UiError> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn exit_code(view: &NodeView) -> ExitCode {
-    // The health can look fine while this node refuses to sign, because the other operators may
-    // keep the validators running.
-    let refuses = view.without_customers().any(|cluster| cluster.refuses.is_some());
-    match view.health.state {
-        HealthState::Healthy | HealthState::Degraded | HealthState::NeedsYou if !refuses => {
-            ExitCode::SUCCESS
-        }
-        _ => ExitCode::from(NOT_SIGNING),
-    }
-}
-
 /// Formats the status, apart from the tasks at its end.
-fn text(view: &NodeView, now_ms: u64) -> String {
+fn text(view: &NodeView, detail: Detail, now_ms: u64) -> String {
+    let is_verbose = detail == Detail::Verbose;
     let mut lines = vec![headline(view)];
     if view.node.practice {
         lines.insert(
@@ -183,46 +187,64 @@ fn text(view: &NodeView, now_ms: u64) -> String {
         format!(" · {}{test} · {slot}", network.name)
     });
     lines.push(running + &chain.unwrap_or_default());
-    lines.extend(view.restart_advice(now_ms).map(str::to_owned));
+    if is_verbose {
+        lines.extend(view.restart_advice(now_ms).map(str::to_owned));
+    }
     if let Some(warning) = REAL_MONEY_WARNING
         && view.network.as_ref().is_some_and(|it| !it.test)
     {
         lines.push(format!("Warning: real funds are at stake on this network. {warning}"));
     }
 
-    lines.extend(view.node.clients.as_ref().map(crate::commands::clients::progress));
-    lines.extend(crate::commands::status::own_part::summary(view));
+    if let Some(clients) = &view.node.clients
+        && (is_verbose || clients.stage != ClientsStage::Ready)
+    {
+        lines.push(crate::commands::clients::progress(clients));
+    }
+    lines.extend(own_part::summary(view, detail));
     lines
         .extend(view.node.paid_fees.iter().map(|fees| format!("{}: {}", fees.name, fees.sentence)));
 
     let has_several = view.without_customers().count() > 1;
     for cluster in view.without_customers() {
         lines.push(String::new());
-        lines.extend(cluster_lines(view, cluster, has_several, now_ms));
-        lines.extend(earnings::lines(cluster, view.network.as_ref(), now_ms));
+        lines.extend(cluster_lines(view, cluster, has_several, detail, now_ms));
+        lines.extend(earnings::lines(cluster, view.network.as_ref(), detail, now_ms));
     }
 
-    for FailedCluster { folder, reason, .. } in &view.left_out {
-        lines.push(format!("\nThe cluster in {folder} isn't running: {reason}."));
-    }
-    if !view.beacons.is_empty() {
+    lines.extend(view.left_out.iter().map(|failed| format!("\n{}", left_out_line(failed))));
+
+    let is_working =
+        |beacon: &BeaconView| beacon.state == BeaconState::Ready && beacon.blocks_error.is_none();
+    if !view.beacons.is_empty() && (is_verbose || !view.beacons.iter().all(is_working)) {
         lines.push("\nBeacon nodes".into());
         lines.extend(view.beacons.iter().map(beacon_line));
     }
-    if !view.alerts.is_empty() {
-        lines.push("\nAlerts".into());
-        lines.extend(view.alerts.iter().map(|alert| alert_lines(view, alert, now_ms)));
-    }
+    lines.extend(alert_section(view, now_ms));
     lines.join("\n")
 }
 
-/// The one-sentence summary of the node's health, colored by its state.
-fn headline(view: &NodeView) -> String {
+/// Says why a cluster didn't load.
+pub(crate) fn left_out_line(FailedCluster { folder, reason, .. }: &FailedCluster) -> String {
+    format!("The cluster in {folder} isn't running: {reason}.")
+}
+
+/// The active alerts under a heading. Empty if there are none.
+pub(crate) fn alert_section(view: &NodeView, now_ms: u64) -> Vec<String> {
+    if view.alerts.is_empty() {
+        return Vec::new();
+    }
+    let alerts = view.alerts.iter().map(|alert| alert_lines(view, alert, now_ms));
+    std::iter::once("\nAlerts".to_owned()).chain(alerts).collect()
+}
+
+/// The one-sentence summary of the node's health, colored by the verdict.
+pub(crate) fn headline(view: &NodeView) -> String {
     let headline = hearth_api::health::headline(&view.health, view.clusters.is_empty());
-    match view.health.state {
+    match (node_verdict(view), view.health.state) {
+        (NodeVerdict::Failing, _) => Tone::Bad.paint(&headline),
         _ if view.clusters.is_empty() => headline,
-        _ if exit_code(view) != ExitCode::SUCCESS => Tone::Bad.paint(&headline),
-        HealthState::Healthy => Tone::Good.paint(&headline),
+        (_, HealthState::Healthy) => Tone::Good.paint(&headline),
         _ => Tone::Warning.paint(&headline),
     }
 }
@@ -251,6 +273,7 @@ fn cluster_lines(
     view: &NodeView,
     cluster: &ClusterView,
     has_several: bool,
+    detail: Detail,
     now_ms: u64,
 ) -> Vec<String> {
     let validators =
@@ -265,10 +288,7 @@ fn cluster_lines(
         lines.push(format!("  {}", hearth_api::health::headline(&cluster.health, false)));
     }
 
-    lines.extend(
-        cluster.health.operators.iter().map(|operators| format!("  Operators: {operators}")),
-    );
-    lines.extend(cluster.seats.iter().map(|seat| operator_line(seat, now_ms)));
+    lines.extend(operator_lines(cluster, detail, now_ms));
     lines.extend(absence_lines(view, cluster, now_ms));
     if cluster.ignores_builder_urls {
         lines.push(format!("  {}", hearth_text::text!("feature.ignoresBuilderUrls")));
@@ -300,16 +320,60 @@ fn cluster_lines(
         None => "  Next duty: not known yet".into(),
     });
 
-    let marks: String = cluster.strip.iter().map(|duty| mark(duty.mark)).collect();
-    if !marks.is_empty() {
-        lines.push(format!(
-            "  Recent duties, oldest first: {marks}   (o done, l late, x missed, . pending)"
-        ));
-    }
+    lines.extend(recent_duties_line(cluster));
     if cluster.strip.iter().any(|duty| duty.mark == Mark::Missed) {
         lines.push("  To see why duties were missed: hearth validator duties --misses".to_owned());
     }
     lines
+}
+
+/// The cluster's operators. In the short form, those without a problem share one line.
+fn operator_lines(cluster: &ClusterView, detail: Detail, now_ms: u64) -> Vec<String> {
+    let row = |seat: &OperatorStatus| operator_line(seat, now_ms);
+    if detail == Detail::Verbose {
+        let summary = cluster.health.operators.iter().map(|text| format!("  Operators: {text}"));
+        return summary.chain(cluster.seats.iter().map(row)).collect();
+    }
+
+    let (fine, others): (Vec<_>, Vec<_>) = cluster.seats.iter().partition(|seat| {
+        seat.state == OperatorState::Here
+            && seat.self_report.is_none()
+            && inaccurate_clock_ms(seat).is_none()
+    });
+    let name = |seat: &OperatorStatus| {
+        if seat.me { format!("{} (this node)", seat.called()) } else { seat.called() }
+    };
+
+    let mut lines = Vec::new();
+    if !fine.is_empty() {
+        lines.push(format!("  Online: {}", Vec::from_iter(fine.into_iter().map(name)).join(", ")));
+    }
+    lines.extend(others.into_iter().map(row));
+    lines
+}
+
+/// The offset of an operator's clock, if it's large enough to mention.
+fn inaccurate_clock_ms(seat: &OperatorStatus) -> Option<i64> {
+    let accuracy = |offset: i64| ClockAccuracy::from_offset_ms(offset.unsigned_abs());
+    seat.clock_offset_ms.filter(|offset| accuracy(*offset) != ClockAccuracy::Good)
+}
+
+/// One mark for each recent duty, and a legend of the marks that appear.
+fn recent_duties_line(cluster: &ClusterView) -> Option<String> {
+    let marks: String = cluster.strip.iter().map(|duty| mark(duty.mark)).collect();
+    if marks.is_empty() {
+        return None;
+    }
+
+    let legend = [
+        (Mark::Done, "done"),
+        (Mark::Late, "late"),
+        (Mark::Missed, "missed"),
+        (Mark::Waiting, "pending"),
+    ];
+    let used = legend.into_iter().filter(|(result, _)| marks.contains(mark(*result)));
+    let legend = Vec::from_iter(used.map(|(result, name)| format!("{} {name}", mark(result))));
+    Some(format!("  Recent duties, oldest first: {marks}   ({})", legend.join(", ")))
 }
 
 /// Planned downtime, live drills, and operators who ask to be notified when their node is offline.
@@ -413,10 +477,7 @@ fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
     if let (Some(client), Some(version)) = (&seat.client, &seat.version) {
         facts.push(format!("{client} {version}"));
     }
-    let accuracy = |offset: i64| ClockAccuracy::from_offset_ms(offset.unsigned_abs());
-    if let Some(offset) =
-        seat.clock_offset_ms.filter(|offset| accuracy(*offset) != ClockAccuracy::Good)
-    {
+    if let Some(offset) = inaccurate_clock_ms(seat) {
         facts.push(format!("clock {offset:+} ms"));
     }
     if let (OperatorState::Offline, Some(seen)) = (seat.state, seat.last_seen_ms) {
@@ -543,7 +604,7 @@ mod tests {
     fn page_shows_the_place_of_a_deposit() {
         let mut view = view();
         view.clusters[0].deposit.queue = Some(DepositQueue { place: Some(1_204), active_ms: None });
-        let page = text(&view, 5_000);
+        let page = text(&view, Detail::Short, 5_000);
         assert!(page.contains("\n  Deposit seen, position 1,204 in the queue\n"), "{page}");
     }
 
@@ -554,10 +615,10 @@ mod tests {
             "cluster": view.clusters[0].id, "severity": "warning", "since_ms": 1, "recovering_since_ms": null,
             "resolved_ms": null, "title": "Disk", "text": "", "action": null, "why": "", "rests": null});
         view.alerts = vec![serde_json::from_value(alert).unwrap()];
-        let page = text(&view, 5_000);
+        let page = text(&view, Detail::Short, 5_000);
         assert!(page.contains("warning: Disk ("), "{page}");
         view.clusters.push(ClusterView { id: ClusterId::new([2; 32]), ..view.clusters[0].clone() });
-        let page = text(&view, 5_000);
+        let page = text(&view, Detail::Short, 5_000);
         assert!(page.contains("warning: four: Disk ("), "{page}");
     }
 
@@ -575,7 +636,7 @@ mod tests {
             allowed: None,
         }];
         let paste_hint = |view: &NodeView| {
-            let page = text(view, 5_000);
+            let page = text(view, Detail::Short, 5_000);
             assert!(page.contains(&format!("notified through {goes_to} when")), "{page}");
             let hint = page.lines().find(|line| line.contains("channels allow")).unwrap();
             output::paste_into_shell(hint)
@@ -591,7 +652,7 @@ mod tests {
 
     #[test]
     fn page_shows_health_then_operators_then_next_duty() {
-        let page = text(&view(), 5_000);
+        let page = text(&view(), Detail::Verbose, 5_000);
         let mut rest = page.as_str();
         for expected in [
             "Warning. 3 of 4 operators online, none to spare.",
@@ -613,6 +674,32 @@ mod tests {
                 .unwrap_or_else(|| panic!("`{expected}` is not where it belongs in:\n{page}"));
             rest = &rest[at + expected.len()..];
         }
+    }
+
+    #[test]
+    fn short_form_fits_in_ten_lines_and_keeps_every_problem() {
+        let broken = text(&view(), Detail::Short, 5_000);
+        for problem in ["clock -240 ms", "4  offline", "--misses", "not responding", "no answer"] {
+            assert!(broken.contains(problem), "`{problem}` is missing from:\n{broken}");
+        }
+
+        let mut view = view();
+        view.beacons[0].state = BeaconState::Ready;
+        view.clusters[0].strip.retain(|duty| duty.mark == Mark::Done);
+        for seat in &mut view.clusters[0].seats {
+            seat.state = OperatorState::Here;
+            seat.clock_offset_ms = Some(3);
+        }
+        let expected = "\
+OK. 4 of 4 operators online.
+Hearth 0.1.0, running for 4 s · hoodi (testnet) · slot 65, epoch 2
+
+Cluster \"four\": one validator, threshold 3 of 4
+  Online: Maya (this node), operator 2, operator 3, operator 4
+  Next duty: attestation in slot 66, in 3 min 12 s
+  Recent duties, oldest first: o   (o done)
+  Balance: 32.0214 ETH, +0.016 this week";
+        assert_eq!(text(&judge(view).into_view(), Detail::Short, 5_000), expected);
     }
 
     #[test]

@@ -3,12 +3,14 @@
 use hearth_api::earnings::{Coin, EarningsView, UpcomingDuties};
 use hearth_api::view::{ClusterView, NetworkView};
 
+use super::Detail;
 use crate::words::{moment, span};
 
 /// The lines for one cluster. There are none while its validators have no balance.
 pub(crate) fn lines(
     cluster: &ClusterView,
     network: Option<&NetworkView>,
+    detail: Detail,
     now_ms: u64,
 ) -> Vec<String> {
     let ClusterView { earnings, upcoming, .. } = cluster;
@@ -18,8 +20,14 @@ pub(crate) fn lines(
     }
 
     let mut lines = vec![format!("  Balance: {}", earnings.headline)];
-    lines.extend(earned(earnings, &network.coin, now_ms));
-    lines.extend(next(upcoming, cluster.resumes_ms, now_ms));
+    if detail == Detail::Verbose {
+        lines.extend(earned(earnings, &network.coin, now_ms));
+        lines.extend(next(upcoming, cluster.resumes_ms, now_ms));
+    } else {
+        let assigned =
+            UpcomingDuties { block_every_ms: None, sync_known_until_ms: None, ..*upcoming };
+        lines.extend(next(&assigned, cluster.resumes_ms, now_ms));
+    }
     lines
 }
 

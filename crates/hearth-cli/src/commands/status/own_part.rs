@@ -11,14 +11,15 @@ use hearth_api::health::{HealthState, headline};
 use hearth_api::ssv_operator::{OperatorTerms, OwnMonth, OwnVotes};
 use hearth_api::view::{ClusterView, NodeView};
 
+use super::Detail;
 use crate::output::counted;
 
 /// The most customer committees that `hearth status` lists.
 const SHOWN_COMMITTEES: usize = 5;
 
 /// The operator's lines in `hearth status`. Their number is bounded, however many committees there
-/// are.
-pub(crate) fn summary(view: &NodeView) -> Vec<String> {
+/// are. The short form leaves out healthy committees.
+pub(crate) fn summary(view: &NodeView, detail: Detail) -> Vec<String> {
     let Some(operator) = &view.node.ssv_operator else { return Vec::new() };
     // Don't repeat the sentence if it's already the node's headline.
     let mut lines = Vec::from_iter(
@@ -40,7 +41,10 @@ pub(crate) fn summary(view: &NodeView) -> Vec<String> {
     }
 
     let customers = || view.committees().filter(|committee| committee.for_customers);
-    lines.extend(committee_rows(customers()).into_iter().take(SHOWN_COMMITTEES));
+    let listed = customers().filter(|committee| {
+        detail == Detail::Verbose || committee.health.state != HealthState::Healthy
+    });
+    lines.extend(committee_rows(listed).into_iter().take(SHOWN_COMMITTEES));
     let all = customers().count();
     if all > SHOWN_COMMITTEES {
         let failing = customers()
@@ -153,7 +157,7 @@ mod tests {
         view.clusters[150].name = "SSV 7, 8, 9 and 10".into();
         view.clusters[150].health.state = HealthState::NotSigning;
 
-        let lines = summary(&view);
+        let lines = summary(&view, Detail::Verbose);
         assert_eq!(lines.len(), 8, "{lines:#?}");
         assert!(
             lines[2].contains("SSV 7, 8, 9 and 10") && lines[7].contains("1 of 200"),

@@ -9,41 +9,28 @@ use hearth_monitor::lifetime::Service;
 use hearth_text::text;
 
 use crate::commands::config::settings::skip_command;
+use crate::node::NodeArguments;
 use crate::{container, data_folder, invocation};
 
 const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
 
-/// Lists the most important task, any tasks that the rest of the status doesn't mention, and the
-/// next setup step. `complete` adds the data directory to a command.
+/// Lists the open tasks and the next setup step. `complete` adds the data directory to a command.
 pub(crate) fn lines(
     view: &NodeView,
     service: Service,
     complete: impl Fn(&str) -> String,
 ) -> Vec<String> {
-    let line = |text: &str, command: Option<String>| match command {
-        Some(command) => format!("  {text}   ({})", complete(&command)),
-        None => format!("  {text}"),
-    };
-    let mut lines = Vec::new();
-    let Some(setup) = &view.node.setup else { return lines };
-
-    let tasks = view.node.tasks.iter().flatten();
-    for task in
-        tasks.filter(|task| view.first_task() == Some(*task) || is_only_a_task(&task.subject))
-    {
-        if lines.is_empty() {
-            lines.push("\nTasks".to_owned());
-        }
-        lines.push(line(&view.text_of(task), command(task, view, setup)));
-        if task.subject == (TaskSubject::Step { step: SetupStepKind::Boot }) {
-            lines.push(line(&start_at_boot(service), None));
-        }
-    }
+    let line = |text: &str, command| line(text, command, &complete);
+    let Some(setup) = &view.node.setup else { return Vec::new() };
 
     // Only a new node is guided through the setup. Otherwise, the open steps are among the tasks.
-    if setup.guided
-        && let Some(next) = setup.next.and_then(|kind| setup.step(kind))
-    {
+    let next = if setup.guided { setup.next.and_then(|kind| setup.step(kind)) } else { None };
+    let is_not_next = |task: &OwnerTask| {
+        next.is_none_or(|next| task.subject != TaskSubject::Step { step: next.kind })
+    };
+    let mut lines = task_lines(view, service, is_not_next, &complete);
+
+    if let Some(next) = next {
         let done = setup.steps.iter().filter(|step| step.state == SetupStepState::Done).count();
         lines.push(format!(
             "\nNext step: {} ({done} of {} steps done)",
@@ -52,7 +39,8 @@ pub(crate) fn lines(
         ));
         lines.push(line(&next.text, next.command.clone()));
         lines.extend(
-            other_way(next, service).map(|(text, command)| line(&text, command.map(str::to_owned))),
+            other_way(next, view, service)
+                .map(|(text, command)| line(&text, command.map(str::to_owned))),
         );
         lines.extend(
             skip_command(next.kind).map(|command| line("Or leave it for later.", Some(command))),
@@ -61,18 +49,64 @@ pub(crate) fn lines(
     lines
 }
 
-/// Whether [`lines`] may mention the system service, so that the caller has to look up its state.
-pub(crate) fn names_service(view: &NodeView) -> bool {
+/// Lists the most important task, and any tasks that the rest of the status doesn't mention.
+/// `is_wanted` lets the caller leave out a task that it shows in another way.
+pub(crate) fn task_lines(
+    view: &NodeView,
+    service: Service,
+    is_wanted: impl Fn(&OwnerTask) -> bool,
+    complete: impl Fn(&str) -> String,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    let Some(setup) = &view.node.setup else { return lines };
+
+    let tasks = view.node.tasks.iter().flatten().filter(|task| is_wanted(task));
+    for task in
+        tasks.filter(|task| view.first_task() == Some(*task) || is_only_a_task(&task.subject))
+    {
+        if lines.is_empty() {
+            lines.push("\nTasks".to_owned());
+        }
+        lines.push(line(&view.text_of(task), command(task, view, setup), &complete));
+        if task.subject == (TaskSubject::Step { step: SetupStepKind::Boot }) {
+            lines.push(line(&start_at_boot(service), None, &complete));
+        }
+    }
+    lines
+}
+
+fn line(text: &str, command: Option<String>, complete: impl Fn(&str) -> String) -> String {
+    match command {
+        Some(command) => format!("  {text}   ({})", complete(&command)),
+        None => format!("  {text}"),
+    }
+}
+
+/// Looks up the state of the system service, but only if the lines may mention it.
+pub(crate) async fn service(view: &NodeView, node: &NodeArguments) -> Service {
     let step = view.node.setup.as_ref().and_then(|setup| setup.step(SetupStepKind::Boot));
-    step.is_some_and(|step| step.state != SetupStepState::Done)
+    if step.is_some_and(|step| step.state != SetupStepState::Done) {
+        Service::for_data_folder(&node.folder()).await
+    } else {
+        Service::Unknown
+    }
 }
 
 /// An alternative way to complete a setup step, for which the app has a button. Returns its text
 /// and its command.
-fn other_way(step: &SetupStep, service: Service) -> Option<(String, Option<&'static str>)> {
+fn other_way(
+    step: &SetupStep,
+    view: &NodeView,
+    service: Service,
+) -> Option<(String, Option<&'static str>)> {
     match step.kind {
         SetupStepKind::Boot => Some((start_at_boot(service), None)),
-        SetupStepKind::Clients => Some(("Or use your own.".into(), Some(SET_BEACON_NODE))),
+        SetupStepKind::Clients if view.beacons.is_empty() => {
+            Some(("Or use your own.".into(), Some(SET_BEACON_NODE)))
+        }
+        SetupStepKind::Clients => {
+            Some(("Or switch to another beacon node.".into(), Some(SET_BEACON_NODE)))
+        }
         SetupStepKind::Plan => {
             Some(("With an invitation:".into(), Some("hearth cluster join LINK")))
         }
