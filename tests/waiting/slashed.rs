@@ -29,7 +29,7 @@ async fn after_a_slashing_all_stop_until_three_operators_resume() {
     }
     let steps = cluster.ask(1, &["alerts", "fix", "slashed"]);
     assert!(
-        steps.contains("] Stop every other validator client")
+        steps.contains("]  Stop every other validator client")
             && steps.contains("hearth validator resume"),
         "{steps}"
     );

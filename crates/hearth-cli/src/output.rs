@@ -5,6 +5,7 @@
 //! pasted. Data goes through [`verbatim`].
 
 mod color;
+mod mark;
 mod wrap;
 
 use std::ffi::OsStr;
@@ -16,6 +17,7 @@ use clap::Command;
 pub(crate) use color::{Tone, stderr_has_color};
 use hearth_types::shell::quote;
 use hearth_types::system::System;
+pub(crate) use mark::CheckMark;
 
 use crate::line_queue::LineQueue;
 use crate::{hints, invocation};

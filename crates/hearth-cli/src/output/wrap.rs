@@ -64,7 +64,7 @@ fn hanging_indent(line: &str, width: usize) -> usize {
         let cell = line.get(gap..)?.trim_start_matches(' ');
         let before = line.get(..line.len() - cell.len())?;
         // A command in parentheses after a sentence isn't a cell.
-        if cell.starts_with('(') { None } else { Some(display_width(before)) }
+        if gap > 0 && cell.starts_with('(') { None } else { Some(display_width(before)) }
     });
     cells.filter(|column| *column <= width / 2).max().unwrap_or(0)
 }
@@ -85,6 +85,7 @@ mod tests {
                 "  Chain   No deposit yet. A small one comes first.",
                 "  Chain   No deposit yet. A\n          small one comes\n          first.",
             ),
+            ("    (no_consensus: reached round 3)", "    (no_consensus: reached\n    round 3)"),
             (
                 "  Link: hearth://join/a-long-link-that-must-stay-whole",
                 "  Link:\n  hearth://join/a-long-link-that-must-stay-whole",

@@ -75,6 +75,9 @@ pub struct ClusterFacts {
 pub struct OperatorFacts {
     /// Number in the cluster, from one. Also the index of the operator's key shares.
     pub number: usize,
+    /// The operator's nickname. Cluster files have none, so only the caller can fill it in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// Account of the operator; may be empty.
     pub address: String,
     /// ENR of the operator's node; may be empty.
@@ -189,6 +192,7 @@ fn distinct(plan: &Definition, of: impl Fn(&Addresses) -> &String) -> Vec<(&str,
 fn operator((entry, number): (&OperatorEntry, usize)) -> OperatorFacts {
     OperatorFacts {
         number,
+        name: None,
         address: entry.address.clone(),
         enr: entry.enr.clone(),
         signed: !entry.config_signature.is_empty() && !entry.enr_signature.is_empty(),

@@ -5,21 +5,20 @@ use std::process::ExitCode;
 
 use hearth_api::alerts::Alert;
 use hearth_api::commands::StatusRequest;
-use hearth_api::runbook::{StepAction, first_open};
+use hearth_api::runbook::{RunbookStep, StepAction, first_open};
 use hearth_api::view::NodeView;
 
 use crate::commands::status::next_view;
 use crate::failure::CodedError;
 use crate::node::NodeArguments;
-use crate::output;
-use crate::output::print_json;
+use crate::output::{self, CheckMark, print_json};
 use crate::words::{moment, now_ms, severity};
 
 /// Shows the troubleshooting steps for the active alerts with this code, or for the most severe
 /// alert if there's no code.
 ///
-/// In a terminal, this keeps running until those alerts are resolved, and prints the steps again
-/// whenever their progress changes.
+/// In a terminal, this keeps running until those alerts are resolved, and prints each step whose
+/// result changes.
 pub(crate) async fn fix(node: &NodeArguments, code: Option<&str>) -> anyhow::Result<ExitCode> {
     let mut client = node.connect().await?;
     let view = client.status(StatusRequest {}).await?;
@@ -69,11 +68,22 @@ pub(crate) async fn fix(node: &NodeArguments, code: Option<&str>) -> anyhow::Res
             return Ok(ExitCode::SUCCESS);
         }
 
-        if progress(&current) != progress(&alerts) {
-            output::line("");
-            print(view, &current, node);
-            alerts = current;
+        for before in &alerts {
+            let after = current.iter().find(|alert| alert.key() == before.key());
+            let changes = match after {
+                Some(after) => changed_steps(&before.steps, &after.steps, node),
+                None => vec!["  Resolved.".to_owned()],
+            };
+            if !changes.is_empty() {
+                let time = moment(view.at_ms, now_ms());
+                output::line(format!(
+                    "\n{time}  {}\n{}",
+                    view.title_of(before),
+                    changes.join("\n")
+                ));
+            }
         }
+        alerts = current;
     }
 }
 
@@ -87,11 +97,22 @@ fn no_alert_text(code: Option<&str>) -> String {
     code.map_or("No alerts.".to_owned(), of_code)
 }
 
-/// Returns each alert's key, and whether each of its steps is done. A step has `None` if the node
-/// can't detect that.
-fn progress(alerts: &[Alert]) -> Vec<(String, Vec<Option<bool>>)> {
-    let done = |alert: &Alert| alert.steps.iter().map(|step| step.done).collect();
-    alerts.iter().map(|alert| (alert.key(), done(alert))).collect()
+/// Formats the steps whose result has changed, and the next step if that's now a different one.
+fn changed_steps(
+    before: &[RunbookStep],
+    after: &[RunbookStep],
+    node: &NodeArguments,
+) -> Vec<String> {
+    let next = first_open(after);
+    let mut lines = Vec::new();
+    for (position, step) in after.iter().enumerate() {
+        let is_next = next == Some(position);
+        let has_new_result = before.get(position).is_none_or(|old| old.done != step.done);
+        if has_new_result || (is_next && next != first_open(before)) {
+            lines.extend(step_lines(step, is_next, node));
+        }
+    }
+    lines
 }
 
 fn print(view: &NodeView, alerts: &[Alert], node: &NodeArguments) {
@@ -99,7 +120,7 @@ fn print(view: &NodeView, alerts: &[Alert], node: &NodeArguments) {
     output::line(pages.collect::<Vec<_>>().join("\n\n"));
 }
 
-/// Formats an alert as a checklist. `>` marks the next step, and `[x]` a completed one.
+/// Formats an alert as a checklist. `>` marks the next step.
 fn page(alert: &Alert, title: &str, node: &NodeArguments, now_ms: u64) -> String {
     let kind = severity(alert.severity);
     let since = moment(alert.since_ms, now_ms);
@@ -112,19 +133,27 @@ fn page(alert: &Alert, title: &str, node: &NodeArguments, now_ms: u64) -> String
 
     let open = first_open(&alert.steps);
     for (position, step) in alert.steps.iter().enumerate() {
-        let next = open == Some(position);
-        let done = step.done == Some(true);
-        lines.push(format!(
-            "{} [{}] {}",
-            if next { '>' } else { ' ' },
-            if done { 'x' } else { ' ' },
-            step.say
-        ));
-        if !done && let Some(action) = &step.then {
-            lines.push(format!("        {}", describe_action(action, node)));
-        }
+        lines.extend(step_lines(step, open == Some(position), node));
     }
     lines.join("\n")
+}
+
+/// One step with its mark, and its action below it unless it's done.
+fn step_lines(step: &RunbookStep, is_next: bool, node: &NodeArguments) -> Vec<String> {
+    let mark = match step.done {
+        Some(true) => CheckMark::Pass,
+        Some(false) => CheckMark::Fail,
+        None => CheckMark::ToDo,
+    };
+    let pointer = if is_next { '>' } else { ' ' };
+
+    let mut lines = vec![format!("{pointer} {mark}  {}", step.say)];
+    if mark != CheckMark::Pass
+        && let Some(action) = &step.then
+    {
+        lines.push(format!("            {}", describe_action(action, node)));
+    }
+    lines
 }
 
 fn describe_action(action: &StepAction, node: &NodeArguments) -> String {
@@ -154,6 +183,25 @@ mod tests {
     }
 
     #[test]
+    fn change_prints_only_its_step_and_the_next_one() {
+        let steps = |online| {
+            let step = |say: &str, done| RunbookStep { say: say.into(), done, then: None };
+            [
+                step("Clock.", Some(true)),
+                step("Online.", Some(online)),
+                step("Call.", None),
+                step("Signs.", Some(false)),
+            ]
+        };
+        let node = NodeArguments { data_dir: None, json: false };
+        assert_eq!(changed_steps(&steps(false), &steps(false), &node), [""; 0]);
+        assert_eq!(
+            changed_steps(&steps(false), &steps(true), &node),
+            ["  [ ok ]  Online.", "> [todo]  Call."]
+        );
+    }
+
+    #[test]
     fn page_marks_the_first_open_step_and_names_the_node_in_its_commands() {
         let step =
             |say: &str, done: Option<bool>, then| json!({"say": say, "done": done, "then": then});
@@ -179,14 +227,14 @@ mod tests {
         assert!(first.contains("Another chain"), "{first}");
         let expected = "\
 It does not sign. Waiting costs nothing.
-  [x] Online.
-> [ ] Look.
-        hearth status --data-dir \"my node\"
-  [ ] Start it.
-        docker compose up -d
-  [ ] Write.
-        Message to copy: Hi Priya
-  [ ] Signs.";
+  [ ok ]  Online.
+> [todo]  Look.
+            hearth status --data-dir \"my node\"
+  [FAIL]  Start it.
+            docker compose up -d
+  [todo]  Write.
+            Message to copy: Hi Priya
+  [FAIL]  Signs.";
         assert_eq!(steps, expected);
         let same = Alert { text: alert.waiting.clone(), ..alert };
         assert_eq!(

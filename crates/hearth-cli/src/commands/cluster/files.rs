@@ -6,19 +6,27 @@
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
 use hearth_api::earnings::Coin;
+use hearth_api::message::Role;
+use hearth_api::view::NodeView;
 use hearth_cluster::{
     ClusterFacts, DEFINITION, FileCheck, FileKind, Replacement, show, verify_file, verify_folder,
 };
-use hearth_home::folder::LOCK;
+use hearth_home::folder::{LOCK, parent_data_directory};
+use hearth_types::ClusterId;
 
-use crate::data_folder::{data_folder, only_cluster};
+use crate::data_folder::{absolute, data_folder, only_cluster};
 use crate::given::path;
-use crate::output;
-use crate::output::plain;
+use crate::output::{self, CheckMark, plain};
 use crate::verify_options::VerifyArguments;
+
+/// How long `hearth cluster show` waits for the node to send the operators' names.
+const NAMES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Subcommands of `hearth cluster`.
 #[derive(Subcommand)]
@@ -26,7 +34,8 @@ pub(crate) enum Command {
     /// Show a cluster's operators, threshold and validators.
     ///
     /// This also shows its addresses, hashes and matching words. It reads the cluster's files
-    /// without verifying them, and needs no running node.
+    /// without verifying them, and needs no running node. The operators' names are only shown
+    /// while your node is running.
     Show(ShowArguments),
     /// Verify a cluster lock or a cluster definition.
     ///
@@ -98,11 +107,11 @@ fn verify(arguments: &FileArguments) -> anyhow::Result<ExitCode> {
 
     for check in &checks {
         let mark = match check {
-            FileCheck { failed: true, .. } => "FAIL",
-            FileCheck { warned: true, .. } => "note",
-            _ => " ok ",
+            FileCheck { failed: true, .. } => CheckMark::Fail,
+            FileCheck { warned: true, .. } => CheckMark::Note,
+            _ => CheckMark::Pass,
         };
-        output::line(format!("[{mark}] {}", check.sentence));
+        output::line(format!("{mark} {}", check.sentence));
     }
 
     let failed = checks.iter().filter(|check| check.failed).count();
@@ -129,13 +138,43 @@ fn verify(arguments: &FileArguments) -> anyhow::Result<ExitCode> {
 fn show_file(arguments: &FileArguments, json: bool) -> anyhow::Result<ExitCode> {
     let file = arguments.chosen("show")?;
     let path = if file.is_dir() { file.join(LOCK) } else { file };
-    let facts = show(&path, &arguments.verify_options.for_foreign(folder_of(&path)))?;
+    let mut facts = show(&path, &arguments.verify_options.for_foreign(folder_of(&path)))?;
+    if let Some(view) = view_of_owner(&path) {
+        add_names(&mut facts, &view);
+    }
+
     if json {
         output::verbatim(serde_json::to_string_pretty(&facts)?);
     } else {
         output::line(text(&facts));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// The status of the running node whose data directory contains this file. No other node is asked,
+/// because a forged file could claim the lock hash of a real cluster, and borrow its names.
+fn view_of_owner(file: &Path) -> Option<NodeView> {
+    let cluster = absolute(folder_of(file));
+    let folder = parent_data_directory(&cluster).unwrap_or(cluster);
+    let ask = async {
+        let mut node = Client::connect(&folder, Role::Cli).await.ok()?;
+        node.status(StatusRequest {}).await.ok()
+    };
+
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+    runtime.block_on(async { tokio::time::timeout(NAMES_TIMEOUT, ask).await.ok()? })
+}
+
+/// Adds the operators' nicknames, which only the node knows.
+fn add_names(facts: &mut ClusterFacts, view: &NodeView) {
+    let lock_hash: Option<ClusterId> =
+        facts.lock_hash.as_deref().and_then(|hash| hash.parse().ok());
+    let Some(cluster) = view.own_clusters().find(|cluster| Some(cluster.id) == lock_hash) else {
+        return;
+    };
+    for (operator, seat) in facts.operators.iter_mut().zip(&cluster.seats) {
+        operator.name = seat.nickname.clone().filter(|name| !name.is_empty());
+    }
 }
 
 /// Returns the directory that contains a file.
@@ -191,8 +230,13 @@ fn operator_lines(facts: &ClusterFacts) -> Vec<String> {
     let mut lines = vec!["\nOperators".to_owned()];
     for operator in &facts.operators {
         let signed = if operator.signed { ", signed" } else { "" };
-        let account = if operator.address.is_empty() { "no account" } else { &operator.address };
-        lines.push(format!("  {:>3}  {}{signed}", operator.number, plain(account)));
+        let account = match (&operator.name, operator.address.as_str()) {
+            (None, "") => "no account".to_owned(),
+            (None, address) => address.to_owned(),
+            (Some(name), "") => name.clone(),
+            (Some(name), address) => format!("{name}, {address}"),
+        };
+        lines.push(format!("  {:>3}  {}{signed}", operator.number, plain(&account)));
 
         let enr =
             if operator.enr.is_empty() { "no node yet".to_owned() } else { plain(&operator.enr) };

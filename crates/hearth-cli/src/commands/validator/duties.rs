@@ -1,6 +1,8 @@
 //! `hearth validator duties`: lists recent duties with their outcomes, and the alerts that may
 //! explain the missed ones.
 
+mod misses;
+
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
@@ -35,7 +37,7 @@ pub(crate) struct Arguments {
     node: NodeArguments,
     #[command(flatten)]
     which: ClusterArguments,
-    /// Show only missed duties.
+    /// Show only missed duties, grouped by cause.
     #[arg(long)]
     misses: bool,
     /// Show only this validator's duties.
@@ -68,19 +70,21 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             for wait in BTreeSet::from_iter(clusters.iter().filter_map(wait_line)) {
                 output::line(wait);
             }
-            output::line(text(&reply, &clusters, arguments.misses, now_ms()));
 
             // A duty's record only shows where it got stuck. The alerts from that time often show
-            // why.
+            // why, so they come first if the user has asked about misses.
             let alerts = node.alerts(AlertsRequest { past: PAST_ALERTS }).await?;
             let all = alerts.current.iter().chain(&alerts.past);
-            let related = Vec::from_iter(
-                all.filter(|alert| reply.duties.iter().any(|duty| may_explain(alert, duty))),
-            );
+            let related =
+                all.filter(|alert| reply.duties.iter().any(|duty| may_explain(alert, duty)));
+            let related = Vec::from_iter(related.map(|alert| alert_lines(&view, alert, now_ms())));
+
+            let mut parts = vec![text(&reply, &clusters, arguments.misses, now_ms())];
             if !related.is_empty() {
-                output::line("\nAlerts at the time of these misses");
-                related.iter().for_each(|alert| output::line(alert_lines(&view, alert, now_ms())));
+                let section = format!("Alerts at the time of these misses\n{}", related.join("\n"));
+                parts.insert(if arguments.misses { 0 } else { 1 }, section);
             }
+            output::line(parts.join("\n\n"));
         }
         Ok(ExitCode::SUCCESS)
     })
@@ -117,15 +121,20 @@ fn text(reply: &DutiesReply, clusters: &[ClusterView], misses: bool, now_ms: u64
 
     let has_several =
         reply.duties.iter().map(|duty| duty.cluster).collect::<BTreeSet<_>>().len() > 1;
-    let named = |record: &DutyRecord| {
-        let cluster = clusters.iter().find(|cluster| cluster.id == record.cluster);
-        let name = match cluster {
-            Some(cluster) if has_several => format!("  {}", cluster.name),
-            _ => String::new(),
-        };
-        record_lines(record, &name, &signers(record, cluster), now_ms)
+    let cluster_of = |record: &DutyRecord| clusters.iter().find(|it| it.id == record.cluster);
+    let name_of = |record: &DutyRecord| match cluster_of(record) {
+        Some(cluster) if has_several => format!("  {}", cluster.name),
+        _ => String::new(),
     };
-    let mut lines: Vec<String> = reply.duties.iter().map(named).collect();
+    let one_record = |record: &DutyRecord| {
+        record_lines(record, &name_of(record), &signers(record, cluster_of(record)), now_ms)
+    };
+
+    let mut lines = if misses {
+        misses::lines(&reply.duties, name_of, now_ms)
+    } else {
+        reply.duties.iter().map(one_record).collect()
+    };
     if reply.more {
         lines.push("There are more duties. To show them, use --limit.".into());
     }

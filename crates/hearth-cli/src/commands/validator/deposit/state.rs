@@ -17,7 +17,7 @@ use hearth_types::Gwei;
 use super::DepositContext;
 use super::overrides::with_override_hint;
 use crate::commands::validator::stake::address::summary;
-use crate::output;
+use crate::output::{self, CheckMark};
 use crate::words::{deposit_queue, moment};
 
 /// Advice to an operator who reported this deposit as sent. The chain may not have it yet.
@@ -280,19 +280,13 @@ pub(super) fn text(
     verdict: Option<&DepositVerdict>,
     now_ms: u64,
 ) -> String {
-    let DepositContext { cluster, reply, backup_tested, .. } = known;
+    let DepositContext { cluster, reply, .. } = known;
     let count = usize::try_from(cluster.validators).unwrap_or(usize::MAX);
     let validators = output::counted(count, "validator");
-    let backup_state = if *backup_tested {
-        "Tested"
-    } else {
-        "Not tested. To create and test one: hearth backup create FILE"
-    };
 
     let mut lines = vec![
         format!("{}: {validators} on {}", cluster.name, reply.network),
         format!("  Chain      {}", checked_step(known, verdict)),
-        format!("  Backup     {backup_state}."),
     ];
     lines.extend(reply.warnings.iter().map(|warning| format!("  Warning    {warning}")));
     if let Some(queue) = &cluster.deposit.queue {
@@ -304,21 +298,6 @@ pub(super) fn text(
         lines.push(format!("  Queue      {}.{note}", deposit_queue(queue, now_ms)));
     }
 
-    let other_seats = cluster.seats.iter().filter(|seat| !seat.me);
-    for seat in other_seats.clone() {
-        lines.push(format!("  Backups    {}: {}.", seat.called_first(), backup(seat)));
-    }
-    for seat in other_seats {
-        lines.push(format!(
-            "  Operators  {}: {}.",
-            seat.called_first(),
-            describe_lock_state(seat, cluster)
-        ));
-    }
-    for seat in &cluster.seats {
-        lines.push(format!("  Duties     {}: {}.", subject(seat), describe_duty_readiness(seat)));
-    }
-
     // An announcement stays until the deposit's block is finalized, but once the deposit is on
     // chain, the "Chain" line is more informative.
     if !matches!(cluster.deposit.step, DepositStep::Settling { .. } | DepositStep::Complete) {
@@ -327,12 +306,56 @@ pub(super) fn text(
         }
     }
 
+    if cluster.deposit.step != DepositStep::Complete {
+        lines.push("\nChecklist".into());
+        lines.extend(checklist(known));
+    }
+
     if cluster.shared.is_some() {
         lines.push(SHARED.into());
     } else if obstacles(known).is_empty() && cluster.deposit.said.is_empty() {
         lines.extend(verdict.and_then(advice).map(str::to_owned));
     }
     lines.join("\n")
+}
+
+/// One row for each item that the operators complete before a deposit.
+fn checklist(DepositContext { cluster, backup_tested, .. }: &DepositContext) -> Vec<String> {
+    let open = open_checklist_items(&cluster.seats, *backup_tested);
+    let row = |item, title: &str, seat: &OperatorStatus, state: &str| {
+        let mark = if open.iter().any(|(it, awaited)| *it == item && awaited.number == seat.number)
+        {
+            CheckMark::Fail
+        } else if item == ChecklistItem::Chain && seat.chain != ChainCheck::Following {
+            // The operator's node doesn't report this, which doesn't hold up the deposit.
+            CheckMark::Note
+        } else {
+            CheckMark::Pass
+        };
+        format!("  {mark}  {title:<9}  {}: {state}.", subject(seat))
+    };
+    let own_backup = if *backup_tested {
+        "backup tested"
+    } else {
+        "backup not tested. To create and test one: hearth backup create FILE"
+    };
+
+    let mut lines = Vec::new();
+    for seat in &cluster.seats {
+        lines.push(if seat.me {
+            row(ChecklistItem::OwnBackup, "Backups", seat, own_backup)
+        } else {
+            row(ChecklistItem::Backup, "Backups", seat, &backup(seat))
+        });
+    }
+    for seat in cluster.seats.iter().filter(|seat| !seat.me) {
+        let state = describe_lock_state(seat, cluster);
+        lines.push(row(ChecklistItem::KeyShare, "Operators", seat, &state));
+    }
+    for seat in &cluster.seats {
+        lines.push(row(ChecklistItem::Chain, "Duties", seat, describe_duty_readiness(seat)));
+    }
+    lines
 }
 
 /// The command to run next, if the verdict allows a deposit.
@@ -597,6 +620,8 @@ mod tests {
             assert_eq!(obstacles(&known).is_empty(), ready, "{lock:?}");
             let text = payable(&known);
             assert!(text.contains(said) && text.contains("Sam"), "{lock:?}: {text}");
+            let mark = if ready { "[ ok ]" } else { "[FAIL]" };
+            assert!(text.contains(&format!("{mark}  Operators  Sam")), "{lock:?}: {text}");
             assert_eq!(text.contains("hearth validator deposit file"), ready, "{lock:?}: {text}");
         }
     }
@@ -638,6 +663,8 @@ mod tests {
                     .find(|line| line.contains(&format!("Duties     {name}:")))
                     .unwrap();
                 assert!(line.contains(said), "{chain:?}: {line}");
+                assert_eq!(line.contains("[FAIL]"), !ready, "{line}");
+                assert_eq!(line.contains("[ ok ]"), chain == ChainCheck::Following, "{line}");
                 assert_eq!(
                     text.contains("hearth validator deposit file"),
                     ready,
