@@ -13,6 +13,7 @@ use hearth_api::checks::{
     RouterState, SleepSetting,
 };
 use hearth_api::clients::ClientsStage;
+use hearth_api::ssv_operator::OwnPart;
 use hearth_api::view::{ClusterView, ConnectionPath, NodeView};
 use hearth_text::{joined, text};
 use hearth_types::{ClockAccuracy, Network};
@@ -210,7 +211,19 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
         measurements
             .extend(machine.after_reboot.map(|starts| Measured::Reboot { starts, guarded_folder }));
     }
-    measurements.into_iter().map(|measured| add_firewall_advice(check(measured), machine)).collect()
+    let graded = measurements.into_iter().map(|measured| allow_for_wait(check(measured), view));
+    graded.map(|check| add_firewall_advice(check, machine)).collect()
+}
+
+/// An SSV operator has to sync the registry and find peers after each start, so these checks only
+/// warn while it waits. A wait that goes on for too long raises an alert.
+fn allow_for_wait(mut check: Check, view: &NodeView) -> Check {
+    let is_awaited =
+        matches!(check.measured, Measured::SsvRegistry { .. } | Measured::SsvPeers { .. });
+    if is_awaited && matches!(view.own_part(), OwnPart::Waits { .. }) {
+        check.grade = check.grade.min(Grade::Amber);
+    }
+    check
 }
 
 /// Returns the folder of the Ethereum clients that Hearth runs, if it's in a location where macOS

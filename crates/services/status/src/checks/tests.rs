@@ -351,3 +351,21 @@ fn firewall_without_a_rule_is_named_until_an_operator_gets_through() {
         assert_eq!(remedies.any(|remedy| remedy.contains("Windows Firewall")), is_named);
     }
 }
+
+#[test]
+fn checks_of_an_ssv_operator_only_warn_during_its_wait() {
+    for (part, expected) in [
+        (OwnPart::Waits { reason: "r".into() }, Grade::Amber),
+        (OwnPart::Fails { reason: "r".into() }, Grade::Red),
+    ] {
+        let mut view = NodeView::default();
+        let operator = view.node.ssv_operator.get_or_insert_default();
+        operator.part = part;
+        operator.validators = 1;
+        operator.problem = Some("it's still syncing the registry".into());
+
+        let list = checks(&view, &Machine::default());
+        let grades = list.iter().filter(|it| it.title.starts_with("SSV")).map(|it| it.grade);
+        assert_eq!(Vec::from_iter(grades), [expected; 2]);
+    }
+}
