@@ -85,7 +85,6 @@ const OPTION_SIGNS: &[&str] = &[
 /// Node.js, in lowercase. The first match wins. Windows translates its messages, so its error
 /// numbers are listed too.
 const SIGNS: [(LocalCause, &[&str]); 14] = [
-    (LocalCause::RejectedOption, OPTION_SIGNS),
     (LocalCause::NoExec, &["noexec", "failed to map segment"]),
     (LocalCause::Blocked, &["(os error 225)", "(os error 1260)", "(os error 4551)"]),
     (
@@ -122,6 +121,8 @@ const SIGNS: [(LocalCause, &[&str]); 14] = [
         LocalCause::Rights,
         &["permission denied", "operation not permitted", "access is denied", ACCESS_DENIED],
     ),
+    // A parser also rejects a path that it can't use, so the causes above come first.
+    (LocalCause::RejectedOption, OPTION_SIGNS),
     (
         LocalCause::Port,
         &[

@@ -173,6 +173,7 @@ pub(crate) fn reported_state(
     Some(ReportedState {
         condition: node_condition(state, at, now)?,
         beacon_only_fork_ms: state.execution_client.beacon_only_fork_ms(),
+        execution_ready: state.execution_client == ExecutionState::Ready,
     })
 }
 

@@ -1,7 +1,8 @@
 //! Checks whether the execution clients have the forks that the beacon nodes have scheduled.
 //!
-//! This covers the execution client in the node's settings, and the one that Hearth runs. The
-//! result feeds the `fork_missing` alert and this node's report to the other operators.
+//! This covers the execution client in the node's settings, and the one that Hearth runs. A client
+//! on the internet isn't asked, because a hosted provider isn't the client that the beacon node
+//! depends on. The result feeds the `fork_missing` alert and this node's report to the other operators.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -28,12 +29,14 @@ const TOLERATED_FAILURES: u8 = 10;
 struct LastResponse {
     schedule: Option<ExecutionSchedule>,
     failures: u8,
+    /// Whether the schedule lacks a fork. Silence never shows that this has been fixed.
+    is_outdated: bool,
 }
 
 impl LastResponse {
     fn record(&mut self, schedule: Option<ExecutionSchedule>) {
         self.failures = if schedule.is_some() { 0 } else { self.failures.saturating_add(1) };
-        if schedule.is_some() || self.failures > TOLERATED_FAILURES {
+        if schedule.is_some() || (self.failures > TOLERATED_FAILURES && !self.is_outdated) {
             self.schedule = schedule;
         }
     }
@@ -61,8 +64,14 @@ pub(crate) async fn watch(settings: SettingsHandle, status: Publisher, events: S
         for url in urls {
             let Ok(address) = url.parse::<NodeUrl>() else { continue };
             let response = responses.entry(url).or_default();
-            response.record(Box::pin(request_schedule(address.clone())).await);
-            schedules.push((address.redacted().to_string(), response.schedule));
+            if address.is_at_home() {
+                response.record(Box::pin(request_schedule(address.clone())).await);
+            }
+
+            let client = (address.redacted().to_string(), response.schedule);
+            let alone = compare(&required, vec![client.clone()], clock::now());
+            response.is_outdated = alone.missing_fork_ms.is_some();
+            schedules.push(client);
         }
 
         let readiness = compare(&required, schedules, clock::now());
@@ -73,8 +82,11 @@ pub(crate) async fn watch(settings: SettingsHandle, status: Publisher, events: S
     }
 }
 
-/// The URLs of the configured client and of the one that Hearth runs, which are usually the same.
+/// The URLs of the configured client and of the one that Hearth runs, which are usually the same. A
+/// hosted provider doesn't matter if Hearth runs a client.
 fn client_urls(configured: Option<String>, required: &RequiredForks) -> BTreeSet<String> {
+    let is_hosted = |url: &String| url.parse::<NodeUrl>().is_ok_and(|url| !url.is_at_home());
+    let configured = configured.filter(|url| required.managed_client.is_none() || !is_hosted(url));
     configured.into_iter().chain(required.managed_client.clone()).collect()
 }
 

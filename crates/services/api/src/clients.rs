@@ -48,7 +48,7 @@ pub struct ClientsView {
     pub folder: String,
     /// Address of the beacon API.
     pub beacon_node: String,
-    /// Address of the execution client's JSON-RPC API, while that client is running.
+    /// Address of the execution client's JSON-RPC API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub execution_client: Option<String>,

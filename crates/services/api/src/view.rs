@@ -590,6 +590,10 @@ pub struct OperatorStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub beacon_only_fork_ms: Option<u64>,
+    /// Whether the operator reports that its execution client has its beacon nodes' forks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub execution_ready: Option<bool>,
     /// When the operator last signed two conflicting messages for one duty.
     #[serde(default)]
     pub contradicted_ms: Option<u64>,

@@ -115,14 +115,16 @@ impl NodeUrl {
             return Some(format!("http://{}:8545", stack.execution_host(host)));
         }
 
-        let is_at_home = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
+        self.is_at_home().then(|| format!("http://{host}:8545"))
+    }
+
+    /// Whether the host is this computer or on a private network.
+    pub fn is_at_home(&self) -> bool {
+        let host = self.0.host_str().unwrap_or_default();
+        match host.trim_matches(['[', ']']).parse::<IpAddr>() {
             Ok(ip) => !is_public_address(ip),
-            // A host name is private if it has no dot, or ends in `.local` or `.lan`.
-            Err(_) => {
-                host.rsplit_once('.').is_none_or(|(_, domain)| matches!(domain, "local" | "lan"))
-            }
-        };
-        is_at_home.then(|| format!("http://{host}:8545"))
+            Err(_) => self.stack().is_some() || hearth_types::is_private_name(host),
+        }
     }
 
     /// The Eth Docker or Dappnode installation that this host name belongs to, if any.

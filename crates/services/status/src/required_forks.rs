@@ -13,7 +13,7 @@ pub struct RequiredForks {
     /// The start of that fork and of any upcoming fork before it, earliest first. Forks that are
     /// active from genesis are left out, because execution clients report no time for them.
     pub starts_ms: Vec<u64>,
-    /// The URL of the execution client that Hearth runs, while it's running.
+    /// The URL of the execution client that Hearth runs, even while it's stopped.
     pub managed_client: Option<String>,
 }
 
@@ -54,6 +54,7 @@ mod tests {
             slots_per_epoch: 1,
             coin: Coin::default(),
             unknown_from_ms: None,
+            provisional: None,
             gloas_from_ms: None,
         };
         for (name, schedules, expected) in [

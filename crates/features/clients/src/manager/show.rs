@@ -111,7 +111,7 @@ impl<H: Host> Manager<H> {
 
         let execution_client = clients
             .iter()
-            .find(|client| client.layer == ClientLayer::Execution && client.running)
+            .find(|client| client.layer == ClientLayer::Execution)
             .map(|client| setup.ports.url(client.layer));
 
         ClientsView {

@@ -259,8 +259,8 @@ fn state_note(view: &NodeView, cluster: &ClusterView, backup: BackupNotes) -> St
 
 /// Returns the newest fork to report, and the state of the execution client.
 ///
-/// With an outdated execution client, that's the fork before the one that it lacks. Every version
-/// of Hearth then counts this operator as not ready.
+/// With an outdated execution client, that's the fork before the one that it lacks. The other
+/// operators then count this one as not ready.
 fn fork_readiness(view: &NodeView) -> (Option<u64>, ExecutionState) {
     let newest_ms = view.newest_fork_ms();
     let Some(readiness) = view.execution_readiness() else {

@@ -110,8 +110,10 @@ struct BeaconNodes {
     newest_fork_ms: Option<u64>,
     #[prost(bool, tag = "4")]
     is_execution_ready: bool,
+    /// Only present if the execution client is outdated: the newest fork that it has too, or 0.
+    /// `newest_fork_ms` stays the beacon nodes', because 0.2.0 checks deposits against it.
     #[prost(uint64, optional, tag = "5")]
-    beacon_only_fork_ms: Option<u64>,
+    shared_fork_ms: Option<u64>,
 }
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -188,9 +190,13 @@ impl StateNote {
             beacon_nodes: beacon_nodes.map(|(usable, all)| BeaconNodes {
                 usable,
                 all,
-                newest_fork_ms: newest_fork.map(UnixMillis::get),
+                newest_fork_ms: execution_client
+                    .beacon_only_fork_ms()
+                    .or(newest_fork.map(UnixMillis::get)),
                 is_execution_ready: *execution_client == ExecutionState::Ready,
-                beacon_only_fork_ms: execution_client.beacon_only_fork_ms(),
+                shared_fork_ms: execution_client
+                    .beacon_only_fork_ms()
+                    .map(|_| newest_fork.map_or(0, UnixMillis::get)),
             }),
             disk: disk_full_in_days.map(|full_in_days| Disk { full_in_days }),
             backup: backup.map(|(made, tested)| Backup {
@@ -223,9 +229,10 @@ impl StateNote {
             let reported = alerts.current.into_iter().take(MAX_REPORTED_ALERTS);
             reported.map(|alert| (truncate_text(&alert.code), alert.severity)).collect()
         });
-        let newest_fork_ms = beacon_nodes.as_ref().and_then(|nodes| nodes.newest_fork_ms);
+        let newest_fork_ms =
+            beacon_nodes.as_ref().and_then(|nodes| nodes.shared_fork_ms.or(nodes.newest_fork_ms));
         let execution_client = match beacon_nodes {
-            Some(BeaconNodes { beacon_only_fork_ms: Some(ms), .. }) => {
+            Some(BeaconNodes { shared_fork_ms: Some(_), newest_fork_ms: Some(ms), .. }) => {
                 ExecutionState::Outdated { beacon_fork: UnixMillis::new(ms) }
             }
             Some(BeaconNodes { is_execution_ready: true, .. }) => ExecutionState::Ready,
@@ -322,6 +329,19 @@ mod tests {
         assert_eq!(read.newest_fork, Some(UnixMillis::new(9)));
         assert_eq!(read.execution_client, ExecutionState::Unknown);
         assert_eq!(read.note(NOW).body, body);
+    }
+
+    #[test]
+    fn version_0_2_0_still_reads_the_beacon_nodes_newest_fork() {
+        let state = StateNote {
+            beacon_nodes: Some((1, 1)),
+            newest_fork: Some(UnixMillis::new(7)),
+            execution_client: ExecutionState::Outdated { beacon_fork: UnixMillis::new(9) },
+            ..StateNote::default()
+        };
+        let note = state.note(NOW);
+        assert_eq!(note.body, [0x22, 8, 0x08, 1, 0x10, 1, 0x18, 9, 0x28, 7]);
+        assert_eq!(StateNote::read(&note), Some(state));
     }
 
     #[test]

@@ -91,12 +91,22 @@ fn response_outlasts_a_restart_but_not_a_long_outage() {
 }
 
 #[test]
+fn outdated_client_stays_outdated_until_it_responds_again() {
+    let mut response = LastResponse { schedule: Some(OLD_GETH), failures: 0, is_outdated: true };
+    (0..1_000).for_each(|_| response.record(None));
+    assert_eq!(response.schedule, Some(OLD_GETH));
+    response.record(Some(NEW_GETH));
+    assert_eq!(response.schedule, Some(NEW_GETH));
+}
+
+#[test]
 fn managed_client_is_asked_once_whatever_the_settings_name() {
     let forks = RequiredForks { managed_client: Some("managed".into()), ..required("hoodi", &[]) };
     for (configured, expected) in [
         (None, &["managed"][..]),
         (Some("managed"), &["managed"]),
-        (Some("provider"), &["managed", "provider"]),
+        (Some("http://nas:8545"), &["http://nas:8545", "managed"]),
+        (Some("https://rpc.example.org"), &["managed"]),
     ] {
         assert_eq!(Vec::from_iter(client_urls(configured.map(str::to_owned), &forks)), expected);
     }

@@ -471,6 +471,7 @@ impl ClusterState {
                 for seat in &mut cluster.seats {
                     let state = states.remove(&seat.number);
                     seat.beacon_only_fork_ms = state.as_ref().and_then(|it| it.beacon_only_fork_ms);
+                    seat.execution_ready = state.as_ref().map(|it| it.execution_ready);
                     seat.condition = state.map(|it| it.condition);
                 }
             }

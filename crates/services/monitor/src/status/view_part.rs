@@ -70,6 +70,8 @@ pub struct ReportedState {
     pub condition: NodeCondition,
     /// The newest fork on its beacon nodes, if its execution client is outdated.
     pub beacon_only_fork_ms: Option<u64>,
+    /// Whether its execution client has confirmed the forks.
+    pub execution_ready: bool,
 }
 
 /// Result of a key share challenge.

@@ -81,7 +81,11 @@ fn execution_problem(now_ms: u64, view: &NodeView) -> Option<(Severity, u64, Str
     let readiness = view.execution_readiness()?;
     if let Some(from_ms) = readiness.missing_fork_ms {
         let reason = text!("alert.forkMissing.execution", urls = listed(&readiness.outdated));
-        return Some((urgency(now_ms, from_ms), from_ms, reason));
+        // If only a fallback beacon node has the fork, it may have been canceled since.
+        let first = view.beacons.iter().find(|beacon| !beacon.forks_ms.is_empty());
+        let is_confirmed = first.is_some_and(|beacon| beacon.forks_ms.contains(&from_ms));
+        let severity = if is_confirmed { urgency(now_ms, from_ms) } else { Severity::Warning };
+        return Some((severity, from_ms, reason));
     }
     if readiness.is_ready() || readiness.newest_fork_ms <= now_ms {
         return None;
@@ -102,7 +106,10 @@ fn operators_finding(now_ms: u64, cluster: &ClusterView, newest_ms: Option<u64>)
     let behind = Vec::from_iter(
         others(cluster).filter(|seat| reported_fork_ms(seat).is_some_and(|ms| ms < from_ms)),
     );
-    let unknown = Vec::from_iter(others(cluster).filter(|seat| reported_fork_ms(seat).is_none()));
+    let is_unknown = |seat: &&OperatorStatus| {
+        reported_fork_ms(seat).is_none_or(|ms| ms >= from_ms && seat.execution_ready != Some(true))
+    };
+    let unknown = Vec::from_iter(others(cluster).filter(is_unknown));
     Finding {
         cause: Cause::OperatorsLackFork(cluster.id),
         cluster: Some(cluster.id),
@@ -122,7 +129,7 @@ fn operators_finding(now_ms: u64, cluster: &ClusterView, newest_ms: Option<u64>)
     }
 }
 
-/// Text about the operators that lack a fork, and those that report nothing.
+/// Text about the operators that lack a fork, and those whose readiness is unknown.
 pub(super) fn operators_text(names: &[String], unknown: &[String]) -> String {
     let known = text!("alert.operatorsLackFork.text", names = listed(names));
     if unknown.is_empty() {

@@ -25,6 +25,7 @@ fn view(own: &[u64], others: &[Option<u64>]) -> NodeView {
         me: number == 1,
         nickname: Some("Sam".into()),
         condition: Some(NodeCondition { newest_fork_ms, ..NodeCondition::default() }),
+        execution_ready: Some(true),
         ..OperatorStatus::default()
     };
     let seats = (1_u8..).zip([&None].into_iter().chain(others)).map(seat).collect();
@@ -158,7 +159,13 @@ fn mainnet_has_a_date_for_gloas_but_a_simulated_mainnet_has_none() {
 fn unknown_schedule_does_not_count_as_ready() {
     let mut view = view(&[SOON], &[Some(OLD), Some(SOON), None]);
     let [_, Some((_, text))] = alerts(NOW, &view) else { panic!("no alert") };
-    assert!(text.ends_with("There's no information from Sam (operator 4)."), "{text}");
+    assert!(text.ends_with("It's unknown whether Sam (operator 4) will be ready."), "{text}");
+
+    let mut unchecked = view.clone();
+    unchecked.clusters[0].seats[3].condition =
+        Some(NodeCondition { newest_fork_ms: view.newest_fork_ms(), ..NodeCondition::default() });
+    unchecked.clusters[0].seats[3].execution_ready = Some(false);
+    assert_eq!(alerts(NOW, &unchecked)[1].as_ref().map(|(_, text)| text), Some(&text));
 
     view.beacons[0].forks_ms.clear();
     assert!(findings(NOW, &view).all(|finding| finding.verdict == AlertVerdict::Unknown));
@@ -191,6 +198,20 @@ fn outdated_execution_client_is_urgent_and_an_unchecked_one_is_only_a_notice() {
         if let (Some((_, text)), Some((_, words))) = (alert, expected) {
             assert!(text.contains(words), "{name}: {text}");
         }
+    }
+}
+
+#[test]
+fn fork_that_only_a_fallback_has_is_no_critical_problem_of_the_execution_client() {
+    for (own, expected) in [([OLD, SOON], Warning), ([SOON, OLD], Critical)] {
+        let mut view = view(&own, &[]);
+        view.node.execution_readiness = Some(ExecutionReadiness {
+            newest_fork_ms: SOON,
+            missing_fork_ms: Some(SOON),
+            outdated: vec!["http://geth".to_owned()],
+            ..ExecutionReadiness::default()
+        });
+        assert_eq!(severities(NOW, &view)[0], Some(expected));
     }
 }
 
