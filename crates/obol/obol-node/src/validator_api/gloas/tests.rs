@@ -16,7 +16,7 @@ fn headers(all: &[(&'static str, &'static str)]) -> HeaderMap {
 }
 
 fn ssz_headers() -> HeaderMap {
-    headers(&[("content-type", SSZ), VERSION_HEADER])
+    headers(&[("content-type", SSZ), (VERSION, "gloas")])
 }
 
 #[tokio::test]
@@ -28,7 +28,8 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
     let contents =
         [hex::decode(&all["contents"].as_str().unwrap()[2..]).unwrap(), vec![1; 2 << 17]].concat();
     let proposal = Arc::new(
-        Proposal::read(&api.handle.0.spec, ForkName::Gloas, false, contents.into()).unwrap(),
+        Proposal::read(&api.handle.0.spec, hearth_types::ForkName::Gloas, false, contents.into())
+            .unwrap(),
     );
     let root = proposal.payload.unwrap().root;
     let epoch = api.handle.0.spec.epoch_of(SLOT);
@@ -55,7 +56,7 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
     let in_json = json!({ "message": { "slot": SLOT }, "signature": signature }).to_string();
     for (headers, signed) in [
         (ssz_headers(), proposal.published(&signature)),
-        (headers(&[VERSION_HEADER]), in_json.into_bytes()),
+        (headers(&[(VERSION, "gloas")]), in_json.into_bytes()),
     ] {
         let taken =
             crate::validator_api::duties::submit_block(&api.handle, false, &headers, &signed).await;
