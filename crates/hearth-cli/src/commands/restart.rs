@@ -89,14 +89,22 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
         let mut code = ExitCode::SUCCESS;
         if choice != RestartChoice::Cancel {
-            let Some(view) = next_run(node, &arguments.node, before).await? else {
+            let view = match next_run(node, &arguments.node, before).await {
+                // A node exits if none of its clusters loads, unless it was told to wait for one.
+                Err(stopped) if stopped.code == ErrorCode::NotRunning => {
+                    let _only_printed = crate::failure::exit_code(Err(stopped.into()));
+                    return Ok(ExitCode::from(NOT_SIGNING));
+                }
+                view => view?,
+            };
+            let Some(view) = view else {
                 output::stderr_line("The request was canceled, so the node won't restart.");
                 return Ok(ExitCode::FAILURE);
             };
             for failed in &view.left_out {
                 output::stderr_line(left_out_line(failed));
             }
-            if view.node.state != NodeState::Running || !view.left_out.is_empty() {
+            if view.node.state != NodeState::Running || view.has_failed_cluster() {
                 code = ExitCode::from(NOT_SIGNING);
             } else if !arguments.node.json {
                 output::line("The node is running again.");
@@ -180,7 +188,7 @@ async fn next_run(
 /// `waiting` is the number of consecutive replies in which the node was waiting for a beacon node.
 fn is_over(view: &NodeView, waiting: u32) -> bool {
     view.node.state == NodeState::Running
-        || !view.left_out.is_empty()
+        || view.has_failed_cluster()
         || (waiting >= WAITING_ANSWERS && view.beacons.is_empty())
 }
 
@@ -252,7 +260,12 @@ mod tests {
 
     #[test]
     fn command_does_not_wait_once_a_cluster_has_failed_to_load() {
-        let failed = FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None };
+        let failed = FailedCluster {
+            folder: "f".into(),
+            reason: "r".into(),
+            cluster: None,
+            departed: false,
+        };
         assert!(is_over(&NodeView { left_out: vec![failed], ..NodeView::default() }, 0));
     }
 

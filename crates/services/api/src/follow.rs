@@ -237,6 +237,7 @@ mod tests {
                             folder: "f".into(),
                             reason: seq.to_string(),
                             cluster: None,
+                            departed: false,
                         })
                         .into_iter()
                         .collect(),

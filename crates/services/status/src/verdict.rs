@@ -1,13 +1,15 @@
 //! Decides whether a node is signing, and if it isn't, whether it should be. The exit codes of
 //! `hearth status` and `hearth doctor` both follow from this.
 
+use hearth_api::alerts::{Alert, AlertKind};
 use hearth_api::feature::Feature;
 use hearth_api::health::HealthState;
 use hearth_api::ssv_operator::OwnPart;
-use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView};
+use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorState};
 
 use crate::affected::undisturbed_pause;
 use crate::checks::no_beacon_node;
+use crate::operator_state::misses_attestations;
 use crate::own_part::assess_operator;
 
 /// Whether a node does its job, from best to worst.
@@ -36,7 +38,7 @@ impl NodeVerdict {
 /// Returns the worst verdict of the owner's clusters and SSV operator. Customers' committees don't
 /// count, because any account can create one.
 pub fn node_verdict(view: &NodeView) -> NodeVerdict {
-    if view.node.state != NodeState::Running || !view.left_out.is_empty() {
+    if view.node.state != NodeState::Running || view.has_failed_cluster() {
         return NodeVerdict::Failing;
     }
     let clusters = view.without_customers().map(|cluster| cluster_verdict(view, cluster));
@@ -46,7 +48,10 @@ pub fn node_verdict(view: &NodeView) -> NodeVerdict {
 fn cluster_verdict(view: &NodeView, cluster: &ClusterView) -> NodeVerdict {
     // The health can look fine while this node isn't signing, because the other operators may keep
     // the validators running.
-    let can_sign = cluster.health.state <= HealthState::NeedsYou && cluster.refuses.is_none();
+    let can_sign = cluster.health.state <= HealthState::NeedsYou
+        && cluster.refuses.is_none()
+        && !is_left_behind(cluster)
+        && !keeps_missing(view, cluster);
     if matches!(cluster.stage, ClusterStage::Queued | ClusterStage::Exited) {
         return if can_sign { NodeVerdict::Ready } else { NodeVerdict::Waiting };
     }
@@ -70,6 +75,23 @@ fn cluster_verdict(view: &NodeView, cluster: &ClusterView) -> NodeVerdict {
     } else {
         NodeVerdict::Failing
     }
+}
+
+/// Whether the others are signing without this node, although it knows of no reason.
+fn is_left_behind(cluster: &ClusterView) -> bool {
+    let own = cluster.seats.iter().find(|seat| seat.me);
+    own.is_some_and(|seat| seat.state == OperatorState::NotSigning && seat.self_report.is_none())
+}
+
+/// Whether the cluster is still missing attestations. The alert rules out misses in a planned wait,
+/// and the latest attestations rule out an alert about a single block.
+fn keeps_missing(view: &NodeView, cluster: &ClusterView) -> bool {
+    let is_about_it = |alert: &Alert| {
+        matches!(alert.kind, AlertKind::DutiesMissed { .. })
+            && alert.cluster == Some(cluster.id)
+            && alert.resolved_ms.is_none()
+    };
+    misses_attestations(cluster) && view.alerts.iter().any(is_about_it)
 }
 
 /// Whether the other operators have agreed to this node's downtime, and are signing without it.
@@ -106,7 +128,8 @@ fn operator_verdict(view: &NodeView) -> Option<NodeVerdict> {
 #[cfg(test)]
 mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
-    use hearth_api::view::{DoppelgangerView, FailedCluster, OperatorState, OperatorStatus};
+    use hearth_api::duty::{DutyMark, Mark};
+    use hearth_api::view::{DoppelgangerView, FailedCluster, OperatorStatus};
     use hearth_testkit::cluster_view;
     use hearth_types::ClusterId;
     use serde_json::{from_value, json};
@@ -187,8 +210,26 @@ mod tests {
     }
 
     fn left_out(view: &mut NodeView) {
-        view.left_out =
-            vec![FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None }];
+        view.left_out = vec![FailedCluster {
+            folder: "f".into(),
+            reason: "r".into(),
+            cluster: None,
+            departed: false,
+        }];
+    }
+
+    fn misses(view: &mut NodeView) {
+        let missed = json!({"slot": "1", "kind": "attester", "mark": Mark::Missed});
+        view.clusters[0].strip = vec![from_value::<DutyMark>(missed).unwrap(); 2];
+    }
+
+    fn miss_alert(view: &mut NodeView) {
+        let kind = AlertKind::DutiesMissed { missed: 3, lost_payload: None };
+        let alert = json!({
+            "kind": kind, "cluster": view.clusters[0].id, "severity": "warning", "since_ms": 0,
+            "title": "", "text": "", "why": "",
+        });
+        view.alerts.push(from_value(alert).unwrap());
     }
 
     fn operator(view: &mut NodeView, part: OwnPart) {
@@ -203,7 +244,7 @@ mod tests {
 
     #[test]
     fn only_a_cluster_that_should_be_signing_fails() {
-        let cases: [(&str, &[Change], NodeVerdict); 19] = [
+        let cases: [(&str, &[Change], NodeVerdict); 24] = [
             ("healthy", &[], Ready),
             ("one operator offline", &[one_offline], Ready),
             ("two operators offline", &[two_offline], Failing),
@@ -212,6 +253,15 @@ mod tests {
             ("no beacon node", &[beacon_down], Failing),
             ("starting", &[|view| view.node.state = NodeState::default()], Failing),
             ("stolen key", &[|view| view.clusters[0].signed_elsewhere = 1], Failing),
+            ("every duty fails", &[misses, miss_alert], Failing),
+            ("a block was lost", &[miss_alert], Ready),
+            ("a wait has just ended", &[misses], Ready),
+            (
+                "on another branch",
+                &[|view| view.clusters[0].seats[0].state = OperatorState::NotSigning],
+                Failing,
+            ),
+            ("has left one of two", &[left_out, |view| view.left_out[0].departed = true], Ready),
             ("no cluster", &[no_cluster], Waiting),
             ("pending deposit", &[queued], Ready),
             ("pending deposit, operators offline", &[queued, two_offline], Waiting),
