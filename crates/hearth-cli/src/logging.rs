@@ -8,8 +8,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
+use hearth_api::incidents::UnavailableFeature;
 use hearth_monitor::recent_log::{PARTS_OF_COMPONENTS, RecentLog};
 use hearth_types::typed::bare;
+use tokio::sync::watch;
 use tracing::Subscriber;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::EnvFilter;
@@ -25,6 +27,8 @@ const USUAL_FILTER: &str = "info,libp2p_swarm=warn";
 const QUIET: &str = "libp2p_gossipsub=error,discv5=error";
 
 static QUEUE: OnceLock<LineQueue> = OnceLock::new();
+/// Set if a node couldn't open its log file when it started.
+static FILE_FAILURE: OnceLock<watch::Receiver<Option<UnavailableFeature>>> = OnceLock::new();
 /// Set when a tool such as logrotate may have renamed the log file.
 static REOPEN: AtomicBool = AtomicBool::new(false);
 
@@ -60,6 +64,11 @@ pub(crate) fn start(arguments: &LogArguments) -> anyhow::Result<()> {
 /// Starts a node's log. Its latest lines are also kept in memory, for the app and `hearth logs`.
 pub(crate) fn start_for_node(arguments: &LogArguments) -> anyhow::Result<()> {
     start_with(arguments, Some(RecentLog::default()))
+}
+
+/// Follows why the node's log file can't be opened. `None` if there has been no such problem.
+pub(crate) fn file_failure() -> Option<watch::Receiver<Option<UnavailableFeature>>> {
+    FILE_FAILURE.get().cloned()
 }
 
 /// Flushes the log lines that are still queued.
@@ -118,11 +127,16 @@ fn start_with(arguments: &LogArguments, recent: Option<RecentLog>) -> anyhow::Re
     let filter = filter(&arguments.log_level)?;
     let (queue, colors) = match &arguments.log_file {
         None => (LineQueue::to(io::stderr()), crate::output::stderr_has_color()),
-        Some(path) => {
-            let file =
-                LogFile::open(path).with_context(|| format!("--log-file {}", path.display()))?;
-            (LineQueue::to(file), false)
-        }
+        Some(path) => match LogFile::open(path) {
+            Ok(file) => (LineQueue::to(file), false),
+            // A node's duties don't need the log file.
+            Err(error) if recent.is_some() => {
+                let file = PendingLogFile::new(path, &error);
+                FILE_FAILURE.get_or_init(|| file.failure.subscribe());
+                (LineQueue::to(file), false)
+            }
+            Err(error) => return Err(error).context(format!("--log-file {}", path.display())),
+        },
     };
 
     let queue = QUEUE.get_or_init(|| queue);
@@ -132,6 +146,11 @@ fn start_with(arguments: &LogArguments, recent: Option<RecentLog>) -> anyhow::Re
     match arguments.log_format {
         Format::Human => install(builder.with_ansi(colors).with_target(false).finish(), recent),
         Format::Json => install(builder.json().flatten_event(true).finish(), recent),
+    }
+
+    let failure = file_failure().and_then(|failure| failure.borrow().clone());
+    if let Some(UnavailableFeature { target, reason, .. }) = failure {
+        tracing::warn!(path = target, error = reason, "cannot open the log file, duties continue");
     }
     Ok(())
 }
@@ -203,9 +222,62 @@ impl Write for LogFile {
     }
 }
 
+/// A log file that couldn't be opened at first. Each line tries again, and goes to standard error
+/// if that fails.
+struct PendingLogFile {
+    path: PathBuf,
+    file: Option<LogFile>,
+    failure: watch::Sender<Option<UnavailableFeature>>,
+}
+
+impl PendingLogFile {
+    fn new(path: &Path, error: &io::Error) -> Self {
+        let failure = UnavailableFeature {
+            feature: "its log".to_owned(),
+            target: path.display().to_string(),
+            reason: error.to_string(),
+        };
+        Self { path: path.to_owned(), file: None, failure: watch::Sender::new(Some(failure)) }
+    }
+}
+
+impl Write for PendingLogFile {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        if self.file.is_none()
+            && let Ok(file) = LogFile::open(&self.path)
+        {
+            self.file = Some(file);
+            self.failure.send_replace(None);
+        }
+
+        match &mut self.file {
+            Some(file) => file.write(line),
+            None => io::stderr().write(line),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.as_mut().map_or(Ok(()), LogFile::flush)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn log_file_is_used_as_soon_as_it_can_be_opened() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("logs").join("hearth.log");
+        let mut log = PendingLogFile::new(&path, &io::ErrorKind::NotFound.into());
+        log.write_all(b"\n").unwrap();
+        assert!(log.failure.borrow().is_some());
+
+        std::fs::create_dir(folder.path().join("logs")).unwrap();
+        log.write_all(b"second\n").unwrap();
+        assert_eq!(*log.failure.borrow(), None);
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "second\n");
+    }
 
     #[test]
     fn level_is_understood_or_refused() {

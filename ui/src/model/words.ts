@@ -183,6 +183,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "node_keeps_exiting":
     case "node_away":
     case "local_socket_failed":
+    case "feature_unavailable":
     case "signer_in_node":
     case "task_restarted":
     case "slow_start":

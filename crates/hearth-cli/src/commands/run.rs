@@ -304,6 +304,7 @@ fn run_node(
         signer: Some(signer_program()),
         signer_in_node: arguments.signer_in_node,
         is_automatic: start.is_automatic,
+        log_failure: logging::file_failure(),
         ..control
     };
     let settings = settings(arguments, data_dir)?;

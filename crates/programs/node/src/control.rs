@@ -5,11 +5,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use hearth_api::incidents::UnavailableFeature;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::lifetime::stop_reason;
 use hearth_update::{
     Disk, Manager, NextStep, ProgramFiles, Publisher, Repository, repository_to_check, this_version,
 };
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::runner::RunnerKind;
@@ -30,6 +32,8 @@ pub struct Control {
     /// Whether the node was started automatically, at boot or by a retry. If so, and its owner had
     /// stopped it, it exits immediately.
     pub is_automatic: bool,
+    /// Why the binary can't open its log file, for as long as it can't.
+    pub log_failure: Option<watch::Receiver<Option<UnavailableFeature>>>,
     /// Additional protocols to run, besides Obol's and SSV's.
     pub runners: Vec<Arc<dyn RunnerKind>>,
 }

@@ -75,7 +75,7 @@ async fn run_with(
     settings: Settings,
     installation: Installation,
     observer: Arc<dyn Observer>,
-    Control { stop, updates, signer, signer_in_node, is_automatic, mut runners }: Control,
+    Control { stop, updates, signer, signer_in_node, is_automatic, log_failure, mut runners }: Control,
     retry_delay: &(dyn Fn(u32) -> Duration + Send + Sync),
     task_monitor: TaskMonitor,
 ) -> Result<(), RunError> {
@@ -130,7 +130,7 @@ async fn run_with(
         None => CancellationToken::new(),
     };
     let Node { parts, obol, ssv, tasks, lobby, socket } =
-        Box::pin(build(base.clone(), updates, observer, waits_for_setup)).await;
+        Box::pin(build(base.clone(), updates, log_failure, observer, waits_for_setup)).await;
 
     // Order matters: if two runners share a validator, the earlier one gets it.
     runners.insert(0, Arc::new(ssv));

@@ -63,14 +63,6 @@ pub enum RunError {
     /// A part of the running node failed.
     #[error(transparent)]
     Broken(#[from] DriverError),
-    /// The operating system refused a resource, such as a thread or a socket.
-    #[error("{what}: {source}")]
-    System {
-        /// Attempted operation.
-        what: String,
-        /// Cause.
-        source: std::io::Error,
-    },
 }
 
 impl From<ObolError> for RunError {

@@ -436,7 +436,9 @@ export type AlertKind = { "code": "not_signing",
   /** The cause as a sentence without its full stop. */
   reason: string, } | { "code": "local_socket_failed",
   /** The cause as a sentence without its full stop. */
-  reason: string, } | { "code": "signer_in_node",
+  reason: string, } | { "code": "feature_unavailable",
+  /** These features, each with the cause. */
+  features: Array<UnavailableFeature>, } | { "code": "signer_in_node",
   /** The cause as a sentence without its full stop. */
   reason: string, } | { "code": "slow_start",
   /** The current startup step, worded to follow "Starting: …". */
@@ -1354,7 +1356,13 @@ export type ConfigProblem = { key: string, reason: string,
   /** Path of the file. */
   file: string,
   /** Directory in `clusters/` that has the file. `None`: it's the node's file. */
-  cluster: string | null, };
+  cluster: string | null,
+  /** The dotted name of the invalid entry, such as `peers.2`, if `key` is a table. */
+  entry: string | null,
+  /** The line in the file, from 1. */
+  line: number | null,
+  /** Whether unsetting `entry`, or else `key`, solves the problem without deleting other values. */
+  removable: boolean, };
 
 export type ConfigReply = { settings: Array<ConfigEntry>,
   /** Whether the values are those of a running node. Otherwise they come from the files alone. */
@@ -2658,7 +2666,9 @@ export type NodeIncidents = {
  * without its full stop. */
   signer_in_node: string | null,
   /** Names of the background tasks that failed within the last hour, and are being restarted. */
-  restarted_tasks: Array<string>, };
+  restarted_tasks: Array<string>,
+  /** Features that duties don't need, and that haven't been able to start. */
+  unavailable: Array<UnavailableFeature>, };
 
 export type NodeInfo = {
   /** Version of the node's program. */
@@ -4762,6 +4772,14 @@ export type UnannouncedRequest = {
   /** Identifies a request of a withdrawal address while it waits. Equal requests have the same
  * id. */
   id?: string, };
+
+export type UnavailableFeature = {
+  /** The feature's name as a noun phrase, such as `metrics`. */
+  feature: string,
+  /** The address or path that can't be opened. */
+  target: string,
+  /** The cause as a sentence without its full stop. */
+  reason: string, };
 
 export type UnexpectedExit = {
   /** Time of the exit, accurate to a minute. */

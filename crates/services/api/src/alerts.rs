@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use crate::beacons::{AddressProblem, BeaconExcuse, BeaconState, UnexpectedResponse};
 use crate::channels::ChannelKind;
 use crate::clients::ClientExit;
+use crate::incidents::UnavailableFeature;
 use crate::runbook::RunbookStep;
 
 pub use crate::severity::Severity;
@@ -532,6 +533,11 @@ pub enum AlertKind {
     LocalSocketFailed {
         /// The cause as a sentence without its full stop.
         reason: String,
+    },
+    /// Features that duties don't need, such as metrics, can't start.
+    FeatureUnavailable {
+        /// These features, each with the cause.
+        features: Vec<UnavailableFeature>,
     },
     /// The signer isn't running in a separate process, so the key shares are in the process that
     /// talks to the network.

@@ -22,6 +22,20 @@ pub struct NodeIncidents {
     pub signer_in_node: Option<String>,
     /// Names of the background tasks that failed within the last hour, and are being restarted.
     pub restarted_tasks: Vec<String>,
+    /// Features that duties don't need, and that haven't been able to start.
+    pub unavailable: Vec<UnavailableFeature>,
+}
+
+/// An optional feature whose port or file can't be opened. The node keeps trying.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct UnavailableFeature {
+    /// The feature's name as a noun phrase, such as `metrics`.
+    pub feature: String,
+    /// The address or path that can't be opened.
+    pub target: String,
+    /// The cause as a sentence without its full stop.
+    pub reason: String,
 }
 
 /// An exit of the node that neither its owner nor the system had requested.

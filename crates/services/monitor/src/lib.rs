@@ -20,6 +20,7 @@
 //! lifetime       how earlier runs of the node ended, and how it gets started
 //! diversity      dependencies that operators share, and replays of past duties
 //! metrics        Prometheus metrics
+//! optional_port  opens a port that duties don't need, and raises an alert if it can't
 //! monitoring     Prometheus alerting rules and the Grafana dashboard
 //! recent_log     the most recent log lines
 //! ```
@@ -40,6 +41,7 @@ mod local_time;
 pub mod metrics;
 pub mod monitoring;
 mod observer;
+pub mod optional_port;
 pub mod recent_log;
 pub mod registrations;
 mod services;

@@ -39,7 +39,7 @@ use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::DutyRecord;
 use hearth_api::earnings::Coin;
 use hearth_api::feature::Feature;
-use hearth_api::incidents::NodeIncidents;
+use hearth_api::incidents::{NodeIncidents, UnavailableFeature};
 use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::DutyEvent;
@@ -154,6 +154,7 @@ impl StatusView {
             owner: None,
             channel_state,
             socket_failed: None,
+            unavailable: BTreeMap::new(),
         };
         let task = task_monitor.spawn("the view", status_task.run(received, asked));
         Self { events, publisher, questions, task, alert_store, history }
@@ -208,6 +209,8 @@ struct StatusTask {
     channel_state: watch::Receiver<ChannelState>,
     /// Why the local control socket couldn't be opened, if it couldn't.
     socket_failed: Option<String>,
+    /// The optional features that can't start, by name.
+    unavailable: BTreeMap<&'static str, UnavailableFeature>,
 }
 
 impl StatusTask {
@@ -350,6 +353,12 @@ impl StatusTask {
                 self.view.node.execution_readiness = Some(readiness)
             }
             StatusEvent::Socket(failed) => self.socket_failed = failed,
+            StatusEvent::OptionalFeature(name, Some(failure)) => {
+                self.unavailable.insert(name, failure);
+            }
+            StatusEvent::OptionalFeature(name, None) => {
+                self.unavailable.remove(name);
+            }
             StatusEvent::PastAlerts(past) => self.alerts.add_past(past),
             StatusEvent::SsvCopies(copies) => self.alerts.set_ssv_copies(copies),
             StatusEvent::Ssv(status) => {
@@ -700,6 +709,7 @@ impl StatusTask {
         let signer_in_node = self.states.values().find_map(|state| state.signer_in_node.clone());
         self.view.node.incidents = NodeIncidents {
             socket_failed: self.socket_failed.clone(),
+            unavailable: self.unavailable.values().cloned().collect(),
             signer_in_node,
             ..incidents
         };

@@ -15,6 +15,7 @@ use futures::future::BoxFuture;
 use hearth_beacon::{ChainEvent, NodeUrl, block_on};
 use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::inclusion::ChainListener;
+use hearth_monitor::optional_port::OptionalPort;
 use hearth_monitor::{Observer, Services};
 use hearth_p2p::PortMapping;
 use hearth_runtime::{DriverError, TaskMonitor, Tasks};
@@ -154,15 +155,6 @@ impl OpenOperator {
         let reader =
             Reader::new(&registry, part, Source { url, network }, Pace::Node).map_err(refused)?;
 
-        let ceremony_listener = match settings.ssv.ceremonies {
-            Some(address) => {
-                let listen_error =
-                    |error: std::io::Error| gossip::StartError::Listen(address, error.to_string());
-                Some(tokio::net::TcpListener::bind(address).await.map_err(listen_error)?)
-            }
-            None => None,
-        };
-
         let message_validator =
             Arc::new(Mutex::new(MessageValidator::new(Arc::clone(&spec), network.domain)));
         let config = gossip_config(&folder, &settings, &network, &spec)?;
@@ -230,16 +222,26 @@ impl OpenOperator {
                 message_validator,
             ))
         });
-        map_ports(&settings, &mut tasks);
+        map_gossip_ports(&settings, &mut tasks);
 
         // The tasks under this monitor can't be restarted one by one. If one panics, the whole
         // runner ends, and is restarted with an alert.
         let runner_monitor = TaskMonitor::default();
-        let ceremonies = ceremony_listener.map(|listener| {
-            let server =
-                run_ceremony_server(place, folder.clone(), number_receiver, listener, stop.clone());
-            AbortOnDropHandle::new(runner_monitor.spawn_finite("the key ceremonies", server))
-        });
+        let mut ceremonies = None;
+        if let Some(address) = settings.ssv.ceremonies {
+            let port = OptionalPort::bind("key ceremonies", address, status.node().clone()).await;
+            let is_open = CancellationToken::new();
+            map_ceremony_port(&settings, address.port(), is_open.clone(), &mut tasks);
+
+            let folder = folder.clone();
+            let stop = stop.clone();
+            let server = runner_monitor.spawn_finite("the key ceremonies", async move {
+                let listener = port.opened().await;
+                is_open.cancel();
+                run_ceremony_server(place, folder, number_receiver, listener, stop).await;
+            });
+            ceremonies = Some(AbortOnDropHandle::new(server));
+        }
 
         let subscriber = RegistrySubscriber::new(
             &folder,
@@ -328,19 +330,36 @@ async fn run_threads(
     duties.await.unwrap_or(Err(DriverError::Fault))
 }
 
-/// Asks the router to forward the operator's ports, if port mapping is enabled.
-fn map_ports(settings: &Settings, tasks: &mut Tasks) {
-    let listen = settings.ssv.listen;
-    let ports = [settings.ssv.listen.port(), settings.ssv.discovery_port];
-    let ports: Vec<u16> = ports
-        .into_iter()
-        .chain(settings.ssv.ceremonies.map(|address| address.port()))
-        .filter(|port| *port != 0)
-        .collect();
+/// Whether to ask the router to forward the operator's ports.
+const fn maps_ports(settings: &Settings) -> bool {
+    settings.map_ports && !settings.ssv.listen.ip().is_loopback()
+}
 
-    if settings.map_ports && !listen.ip().is_loopback() {
+fn map_gossip_ports(settings: &Settings, tasks: &mut Tasks) {
+    let mut ports = vec![settings.ssv.listen.port(), settings.ssv.discovery_port];
+    ports.retain(|port| *port != 0);
+
+    if maps_ports(settings) {
         tasks.start("the port mapping of the SSV operator", ports, |ports| {
             Box::pin(PortMapping::for_other_program(ports).keep())
+        });
+    }
+}
+
+/// Has the router forward the port for key ceremonies once `is_open` is canceled. Until then, the
+/// port may belong to another program, which mustn't be exposed to the internet.
+fn map_ceremony_port(
+    settings: &Settings,
+    port: u16,
+    is_open: CancellationToken,
+    tasks: &mut Tasks,
+) {
+    if maps_ports(settings) && port != 0 {
+        tasks.start("the port mapping for key ceremonies", (port, is_open), |(port, is_open)| {
+            Box::pin(async move {
+                is_open.cancelled().await;
+                PortMapping::for_other_program(&[*port]).keep().await;
+            })
         });
     }
 }

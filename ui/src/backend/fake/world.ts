@@ -225,6 +225,7 @@ export class World {
           socket_failed: null,
           signer_in_node: null,
           restarted_tasks: [],
+          unavailable: [],
         },
         awake: this.awake,
         restart: restartTime(this.clusters, this.network, nowMs),

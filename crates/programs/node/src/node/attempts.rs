@@ -115,8 +115,9 @@ impl Attempts<'_> {
                 self.apply_cluster_changes(&mut failed).await;
             let list = || runner_folders(&kinds, folder.path());
 
-            // Until a cluster signs, changes to the settings take effect immediately.
-            settings_handle.set_waiting(self.stays_without_cluster);
+            // Until a beacon node responds, nothing is signed, so changes to the settings take
+            // effect immediately.
+            settings_handle.set_waiting(true);
             if waits_for_setup && !needs_retry {
                 wait_for_cluster(list, importer, node, &stop).await?;
             }
@@ -146,18 +147,14 @@ impl Attempts<'_> {
                 home: folder,
                 settings: settings_handle.in_effect(),
                 node,
+                stays_without_cluster: self.stays_without_cluster,
                 retry_delay: self.retry_delay,
-                owner_changes: OwnerChanges {
-                    settings_changed: changed,
-                    cluster_added: arrived,
-                    importer,
-                    kinds: &kinds,
-                },
+                owner_changes: OwnerChanges { cluster_added: arrived, importer, kinds: &kinds },
                 failed: &mut failed,
                 awaiting_retry: Vec::new(),
                 claims: Claims::default(),
             };
-            match Box::pin(set.run(&clusters, stop.clone())).await {
+            match Box::pin(set.run(&clusters, changed, stop.clone())).await {
                 Ok(StopReason::Stopped) => return Ok(()),
                 Ok(StopReason::Restart) => {
                     attempts = 0;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use hearth_beacon::{BeaconNodes, ChainEvent, NodeUrl, Progress, Proposals, Timeouts};
 use hearth_home::clock;
 use hearth_monitor::status::{StatusEvent, StatusSender};
-use hearth_settings::Settings;
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 
@@ -109,10 +109,15 @@ pub(super) async fn monitor_beacon_nodes(beacon: &BeaconNodes, on_event: impl Fn
 }
 
 /// Waits until a beacon node describes its chain, and returns whether that matches the known chain.
-/// If it does, the node is reported as running.
-pub(super) async fn confirm_cached_spec(beacon: &BeaconNodes, events: &StatusSender) -> bool {
+/// If it does, the node is reported as running, and changes to its settings need a restart.
+pub(super) async fn confirm_cached_spec(
+    beacon: &BeaconNodes,
+    settings: &SettingsHandle,
+    events: &StatusSender,
+) -> bool {
     let is_right = known_chain::matches_beacon_nodes(beacon.status()).await;
     if is_right {
+        settings.set_waiting(false);
         events.send(StatusEvent::Running);
     }
     is_right

@@ -2,8 +2,10 @@
 
 use std::sync::{Arc, Weak};
 
+use hearth_api::incidents::UnavailableFeature;
 use hearth_beacon::BeaconNodes;
 use hearth_monitor::Observer;
+use hearth_monitor::status::StatusEvent;
 use hearth_obol_node::{Contacts, ObolServices};
 use hearth_runtime::Tasks;
 use hearth_ssv_owner::RegistrationCheck;
@@ -36,6 +38,7 @@ pub(super) struct Node {
 pub(super) async fn build(
     base: Base,
     updates: Option<Updates>,
+    log_failure: Option<watch::Receiver<Option<UnavailableFeature>>>,
     observer: Arc<dyn Observer>,
     waits_for_setup: bool,
 ) -> Node {
@@ -62,6 +65,9 @@ pub(super) async fn build(
     // service manager says that the node accepts commands.
     let socket = Socket::open(&parts);
     report_to_service_manager(&parts, &mut tasks);
+    if let Some(failure) = log_failure {
+        report_log_failure(failure, &parts, &mut tasks);
+    }
     Node { parts, obol, ssv, tasks, lobby, socket }
 }
 
@@ -118,6 +124,26 @@ fn ssv_runner(parts: &Parts, observer: Arc<dyn Observer>) -> SsvKind {
         observer,
         cluster_handles: parts.clusters.clone(),
     }
+}
+
+/// Raises an alert for as long as the log file can't be opened.
+fn report_log_failure(
+    failure: watch::Receiver<Option<UnavailableFeature>>,
+    parts: &Parts,
+    tasks: &mut Tasks,
+) {
+    let state = (failure, parts.events().clone());
+    tasks.start("the check of the log file", state, |(failure, events)| {
+        Box::pin(async move {
+            loop {
+                let current = failure.borrow_and_update().clone();
+                events.send(StatusEvent::OptionalFeature("log", current));
+                if failure.changed().await.is_err() {
+                    return;
+                }
+            }
+        })
+    });
 }
 
 fn report_to_service_manager(parts: &Parts, tasks: &mut Tasks) {

@@ -27,6 +27,7 @@ use hearth_history::chain_search::ChainSearch;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
 use hearth_monitor::metrics::MetricsRegistry;
+use hearth_monitor::optional_port::OptionalPort;
 use hearth_monitor::recent_log::CLUSTER_SPAN;
 use hearth_monitor::status::{FollowedChain, StatusEvent, StatusSender};
 use hearth_runtime::DriverError;
@@ -64,6 +65,8 @@ pub(super) struct ClusterSet<'a> {
     pub(super) home: &'a Arc<DataFolder>,
     pub(super) settings: Settings,
     pub(super) node: &'a Parts,
+    /// Whether the node keeps running without a working cluster.
+    pub(super) stays_without_cluster: bool,
     /// Gives the delay before a retry, from the number of failed attempts.
     pub(super) retry_delay: &'a (dyn Fn(u32) -> Duration + Send + Sync),
     pub(super) owner_changes: OwnerChanges<'a>,
@@ -77,8 +80,6 @@ pub(super) struct ClusterSet<'a> {
 
 /// Signals for changes that the owner makes after the attempt has started.
 pub(super) struct OwnerChanges<'a> {
-    /// Resolves after a settings change that takes effect immediately.
-    pub(super) settings_changed: BoxFuture<'a, ()>,
     /// Resolves when a cluster is added.
     pub(super) cluster_added: BoxFuture<'a, ()>,
     pub(super) importer: &'a ClusterImporter,
@@ -214,9 +215,12 @@ impl Shared {
 impl ClusterSet<'_> {
     /// Opens and starts `clusters`, and performs their duties until they have to stop. Fails if
     /// none of them starts, or if a running one fails and can't be restarted on its own.
+    ///
+    /// `settings_changed` resolves after a change that takes effect immediately.
     pub(super) async fn run(
         mut self,
         clusters: &[RunnerFolder],
+        mut settings_changed: BoxFuture<'_, ()>,
         stop: CancellationToken,
     ) -> Result<StopReason, RunError> {
         let node = self.node;
@@ -256,19 +260,13 @@ impl ClusterSet<'_> {
         // Serve metrics before connecting, so that a health check doesn't kill a node that is still
         // waiting for its beacon nodes.
         if let Some(address) = self.settings.metrics {
-            let failed = |source| RunError::System {
-                what: format!("serving metrics on {address} (setting metrics)"),
-                source,
-            };
-            let served =
-                registered.serve(address, node.publisher(), &node.base.task_monitor, serving).await;
-            if let Err(error) = served.map_err(failed) {
-                return Err(self.fail_all(&opened, error));
-            }
-            tracing::info!(%address, path = "/metrics", "serving metrics");
+            let port = OptionalPort::bind("metrics", address, events.clone()).await;
+            let monitor = &node.base.task_monitor;
+            registered.serve(address, port.opened(), node.publisher(), monitor, serving);
         }
 
-        let Connection { beacon, spec, is_confirmed } = match self.connect(&opened, &stop).await {
+        let connected = self.connect(&opened, &mut settings_changed, &stop).await;
+        let Connection { beacon, spec, is_confirmed } = match connected {
             Ok(Some(connection)) => connection,
             Ok(None) if stop.is_cancelled() => return Ok(StopReason::Stopped),
             // A setting changed or a cluster was added while waiting, so start over.
@@ -337,7 +335,8 @@ impl ClusterSet<'_> {
             events.send(StatusEvent::Running);
         }
 
-        // Two things end the attempt early: a nearly empty battery, and an outdated chain spec.
+        // A nearly empty battery ends the attempt early, and so does an outdated chain spec.
+        let settings = node.settings().clone();
         let end_attempt = ending.clone();
         let running_clusters = receivers.clone();
         let stop_on_low_battery = node.monitor.battery.clone().stop_clusters_when_low(
@@ -352,7 +351,12 @@ impl ClusterSet<'_> {
                     // The spec is outdated if it came from the cache and the beacon nodes disagree
                     // with it, or once they announce another fork schedule.
                     if is_confirmed
-                        || confirm_cached_spec(&monitored_beacon, &result_receivers.events).await
+                        || confirm_cached_spec(
+                            &monitored_beacon,
+                            &settings,
+                            &result_receivers.events,
+                        )
+                        .await
                     {
                         fork_restart::wait_for_restart_turn(
                             monitored_beacon.status(),
@@ -379,11 +383,19 @@ impl ClusterSet<'_> {
                 );
             });
 
+        // With a cached spec, the clusters have started although no beacon node has responded. If
+        // that's because of a mistyped address, start over as soon as the owner corrects it.
+        let restart_on_change = async {
+            ending.run_until_cancelled(settings_changed).await;
+            ending.cancel();
+        };
+
         // Perform the duties until the attempt ends. Clusters that start late join through this
         // channel.
         let (starts, started) = mpsc::channel(1);
         let retries = Box::pin(self.run_retry_loop(clusters, shared, starts, failed_runners));
-        let (outcome, ()) = tokio::join!(perform_duties(running, started, &ending), retries);
+        let (outcome, (), ()) =
+            tokio::join!(perform_duties(running, started, &ending), retries, restart_on_change);
         monitoring_task.abort();
         beacon.finish().await;
 

@@ -187,6 +187,7 @@ async fn failed_cluster_starts_while_another_runs() {
     node.await.unwrap().unwrap();
 }
 
+// Shows: optional-port
 #[tokio::test(flavor = "multi_thread")]
 async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_execution_client() {
     let folder = tempfile::tempdir().unwrap();
@@ -201,6 +202,10 @@ async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_executio
     };
     settings.ssv.listen = "127.0.0.1:0".parse().unwrap();
     settings.ssv.discovery_port = 0;
+    // Duties need neither of these ports.
+    let taken = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    settings.metrics = taken.local_addr().ok();
+    settings.ssv.ceremonies = taken.local_addr().ok();
     let (started, mut runs) = mpsc::unbounded_channel();
     let stop = CancellationToken::new();
     let control =
@@ -233,6 +238,12 @@ async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_executio
         .await
         .unwrap();
     await_view(&mut window, |view| view.node.ssv_operator.is_some()).await;
+    await_view(&mut window, |view| {
+        let names = view.node.incidents.unavailable.iter().map(|failure| &failure.feature);
+        names.eq(["key ceremonies", "metrics"])
+            && view.alerts.iter().any(|alert| alert.kind.code() == "feature_unavailable")
+    })
+    .await;
 
     // The operator has this node's only duty loop. While it's idle, the watchdog sees its heartbeat
     // grow old, and then start again.
@@ -354,6 +365,59 @@ async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_run
     stop.cancel();
     node.await.unwrap().unwrap();
     assert!(cluster_starts.try_recv().is_err(), "the cluster has started once");
+}
+
+// Shows: corrected-beacon-node
+#[tokio::test(flavor = "multi_thread")]
+async fn corrected_beacon_node_is_used_without_a_restart() {
+    for knows_chain in [false, true] {
+        let folder = tempfile::tempdir().unwrap();
+        let home = folder.path().join("home");
+        std::fs::create_dir(&home).unwrap();
+        if knows_chain {
+            KnownChain::read(&home, |_| true).store(&chain_spec(ForkName::Fulu, 32)).await;
+        }
+        let settings = Settings {
+            beacon_nodes: vec!["http://127.0.0.1:1".into()],
+            time_servers: Vec::new(),
+            ..Settings::default()
+        };
+        let (started, mut runs) = mpsc::unbounded_channel();
+        let stop = CancellationToken::new();
+        let control =
+            Control { runners: vec![Arc::new(Controlled(started))], ..Control::from(stop.clone()) };
+        let installation = Installation::at(folder.path().join("state"));
+        let at = home.clone();
+        let node = tokio::spawn(async move {
+            let observer = Arc::new(|_, _, _: &NodeEvent| {});
+            let pause = |_: u32| Duration::from_hours(24);
+            run_with(&at, settings, installation, observer, control, &pause, TaskMonitor::default())
+                .await
+        });
+
+        // With a known chain, the runner starts although no beacon node has responded.
+        let _first_run = if knows_chain { runs.recv().await } else { None };
+        let mut window = loop {
+            match Client::connect(&home, Role::Window).await {
+                Ok(window) => break window,
+                Err(_) => tokio::task::yield_now().await,
+            }
+        };
+        let use_beacon_node = |url| ChangeSettingsRequest {
+            beacon_nodes: Some(vec![url]),
+            ..ChangeSettingsRequest::default()
+        };
+        let corrected = beacon_node(ForkVersion::new([0, 0xde, 0x30, 1])).await;
+        window.change_settings(use_beacon_node(corrected)).await.unwrap();
+        let run = tokio::time::timeout(Duration::from_mins(1), runs.recv()).await;
+        let run = run.expect("the runner starts with the new address").unwrap();
+
+        // From now on, a change must not interrupt the duties.
+        let later = window.change_settings(use_beacon_node("http://127.0.0.1:2".into())).await;
+        assert!(later.unwrap().restart_needed && !run.stop.is_cancelled());
+        stop.cancel();
+        node.await.unwrap().unwrap();
+    }
 }
 
 // Shows: late-beacon-node

@@ -40,6 +40,7 @@ impl AlertKind {
             Self::NodeKeepsExiting { .. } => 1,
             Self::AlertsNotSent { .. } => 1,
             Self::LocalSocketFailed { .. } => 2,
+            Self::FeatureUnavailable { .. } => 26,
             Self::SsvBalanceLow { .. } => 3,
             Self::SsvLiquidated { .. } => 3,
             Self::SsvRemoved { .. } => 3,

@@ -18,6 +18,7 @@ use hearth_status::Publisher;
 use hearth_text::text;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
+use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::{MetricsRegistry, lock};
@@ -32,32 +33,30 @@ impl MetricsRegistry {
         encoded(&lock(&self.registry))
     }
 
-    /// Starts serving `/metrics`, `/livez` and `/readyz` in the background, until `stop` is
-    /// canceled.
-    ///
-    /// Errors: the address can't be bound.
-    pub async fn serve(
+    /// Serves `/metrics`, `/livez` and `/readyz` in the background, from when `listener` has opened
+    /// `address` until `stop` is canceled.
+    pub fn serve(
         &self,
         address: SocketAddr,
+        listener: impl Future<Output = TcpListener> + Send + 'static,
         view: Publisher,
         task_monitor: &TaskMonitor,
         stop: CancellationToken,
-    ) -> std::io::Result<()> {
-        let listener = tokio::net::TcpListener::bind(address).await?;
+    ) {
         let page =
             Arc::new(Page { registry: Arc::clone(&self.registry), encode_lock: Arc::default() });
         let router = Router::new().route("/metrics", get(read_page)).with_state(page);
         let router = router.route("/livez", get(|| async { "ok" }));
         let router = router.route("/readyz", get(|| async move { readiness(&view.current()) }));
 
-        if !address.ip().is_loopback() {
-            tracing::warn!("metrics are readable from the network");
-        }
-        task_monitor.spawn_finite(
-            "the server of the metrics",
-            http_server::serve(listener, router, BOUNDS, stop),
-        );
-        Ok(())
+        task_monitor.spawn_finite("the server of the metrics", async move {
+            let Some(listener) = stop.run_until_cancelled(listener).await else { return };
+            tracing::info!(%address, path = "/metrics", "serving metrics");
+            if !address.ip().is_loopback() {
+                tracing::warn!("metrics are readable from the network");
+            }
+            http_server::serve(listener, router, BOUNDS, stop).await;
+        });
     }
 }
 

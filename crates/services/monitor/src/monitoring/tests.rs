@@ -181,7 +181,8 @@ async fn prometheus_answers_each_query_of_the_dashboard() {
     }
     let stop = CancellationToken::new();
     let view = Publisher::new(judge(NodeView::default()));
-    registered().await.serve(metrics, view, &TaskMonitor::default(), stop.clone()).await.unwrap();
+    let listener = std::future::ready(tokio::net::TcpListener::bind(metrics).await.unwrap());
+    registered().await.serve(metrics, listener, view, &TaskMonitor::default(), stop.clone());
     let mut prometheus = Command::new("prometheus");
     prometheus.args([
         "--config.file=prometheus.yml",

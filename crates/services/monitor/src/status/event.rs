@@ -12,6 +12,7 @@ use hearth_api::checks::KeepAwake;
 use hearth_api::clients::ClientsView;
 use hearth_api::cluster::ValidatorDetail;
 use hearth_api::execution::ExecutionReadiness;
+use hearth_api::incidents::UnavailableFeature;
 use hearth_api::self_report::SelfReport;
 use hearth_api::ssv_operator::{OperatorRecord, SsvOperatorView};
 use hearth_api::stake::StakeView;
@@ -80,6 +81,8 @@ pub enum StatusEvent {
     Stake(Box<StakeView>),
     /// Why the local control socket couldn't be opened. `None` if it's open.
     Socket(Option<String>),
+    /// Why the optional feature with this name can't start. `None` if nothing keeps it from that.
+    OptionalFeature(&'static str, Option<UnavailableFeature>),
     /// Alerts that ended before this start, newest first.
     PastAlerts(Vec<Alert>),
     /// The state of the SSV accounts that the user follows.

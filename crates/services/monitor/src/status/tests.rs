@@ -98,6 +98,7 @@ impl TestNode {
             owner: None,
             channel_state: watched,
             socket_failed: None,
+            unavailable: BTreeMap::new(),
         };
         let facts = membership::tests::facts();
         let me = hearth_types::OperatorIndex::new(0).unwrap();

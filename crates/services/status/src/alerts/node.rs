@@ -22,6 +22,7 @@ pub(super) enum NodeCause {
     KeepsExiting,
     AlertsNotSent,
     SocketFailed,
+    FeatureUnavailable,
     SignerInNode,
     TaskRestarted,
     UpdateUndone,
@@ -61,6 +62,7 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
         socket_failed,
         signer_in_node,
         restarted_tasks,
+        unavailable,
     } = &view.node.incidents;
     let finding = |cause, severity, kind| Finding {
         cause: Cause::Node(cause),
@@ -100,6 +102,10 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
         let kind = AlertKind::LocalSocketFailed { reason: reason.clone() };
         findings.push(finding(NodeCause::SocketFailed, Severity::Warning, kind));
     }
+    if !unavailable.is_empty() {
+        let kind = AlertKind::FeatureUnavailable { features: unavailable.clone() };
+        findings.push(finding(NodeCause::FeatureUnavailable, Severity::Warning, kind));
+    }
     if let Some(reason) = signer_in_node {
         let kind = AlertKind::SignerInNode { reason: reason.clone() };
         findings.push(finding(NodeCause::SignerInNode, Severity::Warning, kind));
@@ -122,7 +128,7 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
 #[cfg(test)]
 mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
-    use hearth_api::incidents::Downtime;
+    use hearth_api::incidents::{Downtime, UnavailableFeature};
     use hearth_api::view::FailedCluster;
 
     use super::*;
@@ -194,6 +200,12 @@ mod tests {
                 NodeIncidents { socket_failed: taken, ..none() },
                 HOUR,
                 vec!["local_socket_failed"],
+            ),
+            (
+                "a metrics port that another program has",
+                NodeIncidents { unavailable: vec![UnavailableFeature::default()], ..none() },
+                HOUR,
+                vec!["feature_unavailable"],
             ),
             (
                 "a signer that cannot start",

@@ -7,6 +7,7 @@
 use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::{BeaconExcuse, BeaconState};
 use hearth_api::clients::{ClientExit, ClientsTopic};
+use hearth_api::incidents::UnavailableFeature;
 use hearth_api::ssv_directory::numbered_name;
 use hearth_text::{capitalized, listed, text};
 use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
@@ -657,6 +658,21 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Nothing,
             recall: Recall::Settled,
         },
+        AlertKind::FeatureUnavailable { features } => {
+            let failures = features.iter().map(|UnavailableFeature { feature, target, reason }| {
+                text!("alert.featureUnavailable.failure", feature, target, reason)
+            });
+            let failures = Vec::from_iter(failures).join(" ");
+            Definition {
+                title: text!("alert.featureUnavailable.title"),
+                text: text!("alert.featureUnavailable.text", failures),
+                action: Some(text!("alert.featureUnavailable.action")),
+                rule: Rule::when(text!("condition.featureUnavailable")),
+                steps: Steps::Action,
+                waiting: CostOfWaiting::Nothing,
+                recall: Recall::Settled,
+            }
+        }
         AlertKind::SignerInNode { reason } => Definition {
             title: text!("alert.signerInNode.title"),
             text: text!("alert.signerInNode.text", reason),

@@ -94,6 +94,13 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::ChannelFails { channel: 1, kind: ChannelKind::Ntfy, goes_to: "ntfy.sh".into() },
         AlertKind::AlertsNotSent { reason: reason.clone() },
         AlertKind::LocalSocketFailed { reason: reason.clone() },
+        AlertKind::FeatureUnavailable {
+            features: vec![hearth_api::incidents::UnavailableFeature {
+                feature: "metrics".into(),
+                target: "127.0.0.1:3620".into(),
+                reason: reason.clone(),
+            }],
+        },
         AlertKind::SignerInNode { reason: reason.clone() },
         AlertKind::TaskRestarted { tasks: vec!["the search for relays".into()] },
         AlertKind::ConnectionFlood { address: None },

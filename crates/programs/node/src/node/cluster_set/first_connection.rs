@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use futures::FutureExt;
-use futures::future::{join_all, select_all};
+use futures::future::{BoxFuture, join_all, select_all};
 use hearth_api::view::StartStep;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::Settings;
@@ -23,21 +23,23 @@ use crate::run_error::RunError;
 const STANDBY_AFTER: Duration = Duration::from_secs(5);
 
 impl ClusterSet<'_> {
-    /// Connects to the beacon nodes. Once that succeeds, changes to the settings need a restart.
+    /// Connects to the beacon nodes. Once one has responded, changes to the settings need a restart.
     ///
     /// Returns `None` if the node is stopping, or if the attempt has to start over because a
     /// setting changed or a cluster was added.
     pub(super) async fn connect(
         &mut self,
         opened: &[AdmittedRunner],
+        changed: &mut BoxFuture<'_, ()>,
         stop: &CancellationToken,
     ) -> Result<Option<Connection>, RunError> {
         let Self {
             settings,
             node,
+            stays_without_cluster,
             retry_delay,
             home,
-            owner_changes: OwnerChanges { settings_changed: changed, cluster_added: arrived, .. },
+            owner_changes: OwnerChanges { cluster_added: arrived, .. },
             ..
         } = self;
         let events = node.events();
@@ -57,10 +59,10 @@ impl ClusterSet<'_> {
             loop {
                 let connection = connect(settings, events, stop, Some(&known)).await?;
                 let keep_waiting = match &connection {
-                    Some(Connection { spec, .. }) => {
+                    Some(Connection { spec, .. }) if *stays_without_cluster => {
                         needs_other_beacon_node(opened, spec, settings, events)
                     }
-                    None => false,
+                    _ => false,
                 };
                 if !keep_waiting {
                     return Ok(connection);
@@ -108,9 +110,11 @@ impl ClusterSet<'_> {
             return Ok(None);
         }
 
-        if connection.is_some() {
-            // From here on, settings no longer take effect immediately.
-            node.settings().set_waiting(false);
+        if let Some(Connection { is_confirmed, .. }) = &connection {
+            if *is_confirmed {
+                // From here on, settings no longer take effect immediately.
+                node.settings().set_waiting(false);
+            }
             // If a setting changed just before that, this connection may be out of date.
             let settings_changed = changed.now_or_never().is_some();
             if !settings_changed {
@@ -131,10 +135,6 @@ fn needs_other_beacon_node(
     settings: &Settings,
     events: &StatusSender,
 ) -> bool {
-    if !settings.wait_for_cluster {
-        return false;
-    }
-
     let mut errors = Vec::new();
     for cluster in opened {
         match cluster.check_network(spec, settings) {
