@@ -319,7 +319,7 @@ fn configuration_adds_a_cluster_to_the_data_folder_of_the_app() {
     assert!(user.data_folder().join("clusters").is_dir());
     assert!(user.succeeds("hearth cluster show").contains("\"recorded\""));
 
-    // No node is running, so nothing connects to these addresses.
+    // The command probes these addresses, so they must not be those of real clients.
     let user = user
         .with(BEACON_NODE, "http://127.0.0.1:1")
         .with("http://192.168.1.20:5052", "http://127.0.0.1:2");

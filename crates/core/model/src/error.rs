@@ -101,12 +101,25 @@ impl UiError {
         Self { remedy: remedy.into(), ..Self::new(ErrorCode::ValueRefused, None) }
     }
 
-    /// Creates an error with the default texts for `code`, and with technical details.
+    /// Creates an error with the default texts for `code`, and with technical details. If those
+    /// show that a write has failed on a full disk, the texts say that instead.
     #[must_use]
     pub fn because(code: ErrorCode, details: impl ToString) -> Self {
-        Self::new(code, Some(details.to_string()))
+        let details = details.to_string();
+        let is_disk_full = code == ErrorCode::Unwritable && details.contains(DISK_FULL);
+
+        let mut error = Self::new(code, Some(details));
+        if is_disk_full {
+            error.message = text!("error.diskFull.message");
+            error.remedy = text!("error.diskFull.remedy");
+        }
+        error
     }
 }
+
+/// How the system's error for a full disk ends, in any language. Matching the text also finds it
+/// inside other errors.
+const DISK_FULL: &str = if cfg!(windows) { "(os error 112)" } else { "(os error 28)" };
 
 /// Returns the default message, effect on the stake, and remedy for `code`.
 fn default_texts(code: ErrorCode) -> (String, String, String) {

@@ -288,6 +288,15 @@ pub struct ConfigProblem {
     pub file: String,
     /// Directory in `clusters/` that has the file. `None`: it's the node's file.
     pub cluster: Option<String>,
+    /// The dotted name of the invalid entry, such as `peers.2`, if `key` is a table.
+    #[serde(default)]
+    pub entry: Option<String>,
+    /// The line in the file, from 1.
+    #[serde(default)]
+    pub line: Option<u32>,
+    /// Whether unsetting `entry`, or else `key`, solves the problem without deleting other values.
+    #[serde(default)]
+    pub removable: bool,
 }
 
 /// Changes any settings. If one value is invalid, nothing changes.

@@ -3,6 +3,7 @@
 mod change;
 mod clusters;
 pub(super) mod privacy;
+mod probe;
 pub(super) mod settings;
 mod show;
 mod store;
@@ -51,7 +52,8 @@ enum Command {
     /// Change a setting.
     ///
     /// This works whether or not your node is running, and tells you if it needs a restart. It asks
-    /// first if the change affects who signs or a safety check.
+    /// first if the change affects who signs or a safety check. It tries a new beacon node or
+    /// execution client, and warns you if that can't be used, but saves it either way.
     ///
     /// For a token, or a URL with a login or an API key, leave out the value to get a hidden
     /// prompt, or use --from-file.
@@ -104,7 +106,12 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         Some(Command::Set(set)) => {
             set.check()?;
-            run_node_command(async { change::set(open(&set.file).await?, set, json).await })
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+            let outcome =
+                runtime.block_on(async { change::set(open(&set.file).await?, set, json).await });
+            // Don't wait for a DNS lookup that a probe has given up on.
+            runtime.shutdown_background();
+            outcome
         }
         Some(Command::Unset(unset)) => {
             run_node_command(async { change::unset(open(&unset.file).await?, unset, json).await })

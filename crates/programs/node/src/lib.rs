@@ -28,6 +28,7 @@
 //! guide            collects the facts behind the setup checklist
 //! setup_choices    stores skipped setup steps and a planned consolidation
 //! beacon_search    finds beacon nodes on this computer
+//! client_probe     tries the address of a client that the owner has just set
 //! home_search      finds beacon nodes on the local network
 //!
 //! stake            gives `hearth-stake` access to the node
@@ -50,6 +51,7 @@ mod api_handler;
 mod awake;
 mod battery;
 mod beacon_search;
+mod client_probe;
 mod clients;
 mod cluster_handles;
 mod control;
@@ -77,6 +79,7 @@ pub use hearth_duties::LeaderMismatchPolicy;
 pub use hearth_ssv_node::folder::operator_folder;
 pub use hearth_ssv_node::stopped_operator_history;
 
+pub use client_probe::ClientProbe;
 pub use control::{Control, Updates};
 pub use heap::trim_heap;
 pub use node::{RunError, run};

@@ -23,25 +23,44 @@ pub fn check_settings(settings: &Settings, folder: &Path) -> Result<(), Settings
     if faults.is_empty() { Ok(()) } else { Err(SettingsError::Unusable(faults)) }
 }
 
-/// Returns the reasons why a node can't start with these values, without keys or line numbers.
-pub(crate) fn reasons(settings: &Settings) -> Vec<String> {
-    faults(settings).into_iter().map(|fault| fault.reason).collect()
-}
-
 /// Invalid value.
-struct Fault {
+pub(crate) struct Fault {
     /// Key in the file.
-    key: &'static str,
+    pub(crate) key: &'static str,
+    /// The entry that has the value, if the key is that of a table.
+    entry: Option<String>,
     /// The value as given, used to find its line. It may contain a password.
     value: String,
     /// What's wrong, and what the value should look like. It may quote the value.
-    reason: String,
+    pub(crate) reason: String,
+}
+
+impl Fault {
+    fn new(key: &'static str, value: &str, reason: String) -> Self {
+        Self { key, entry: None, value: value.to_owned(), reason }
+    }
+
+    /// The key, followed by the entry if there is one.
+    pub(crate) fn path(&self) -> Vec<String> {
+        std::iter::once(self.key.to_owned()).chain(self.entry.clone()).collect()
+    }
+
+    /// Finds the line on which a settings file has this value.
+    pub(crate) fn line_in(&self, text: &str) -> Option<usize> {
+        let table = DeTable::parse(text).ok()?;
+        let setting = table.get_ref().get(self.key)?;
+        let entry = match (setting.get_ref(), &self.entry) {
+            (DeValue::Table(entries), Some(name)) => entries.get(name.as_str()),
+            _ => None,
+        };
+        find_value(entry.unwrap_or(setting), &self.value).map(|at| line_of(text, at))
+    }
 }
 
 /// Describes the invalid values, with line numbers for those found in the file's `text`. Values
 /// from the command line have none.
 fn faults_of_values(settings: &Settings, text: &str) -> Vec<String> {
-    let place = |fault: &Fault| match line_of_value(text, fault.key, &fault.value) {
+    let place = |fault: &Fault| match fault.line_in(text) {
         Some(line) => format!("line {line} of {FILE_NAME}, {}", fault.key),
         None => fault.key.to_owned(),
     };
@@ -51,26 +70,36 @@ fn faults_of_values(settings: &Settings, text: &str) -> Vec<String> {
     )
 }
 
-fn faults(settings: &Settings) -> Vec<Fault> {
+/// Finds the values that a node can't start with.
+pub(crate) fn faults(settings: &Settings) -> Vec<Fault> {
     let mut faults = Vec::new();
-    let mut add =
-        |key, value: &str, reason| faults.push(Fault { key, value: value.to_owned(), reason });
 
-    for url in &settings.beacon_nodes {
+    for (url, number) in settings.beacon_nodes.iter().zip(1_usize..) {
         if let Err(error) = url.parse::<NodeUrl>() {
-            add("beacon-nodes", url, format!("{error}. Give http://127.0.0.1:5052, for example"));
+            // The error doesn't quote the URL, which may have a password.
+            let is_only_one = settings.beacon_nodes.len() == 1;
+            let item = if is_only_one { String::new() } else { format!("item {number}: ") };
+            faults.push(Fault::new(
+                "beacon-nodes",
+                url,
+                format!("{item}{error}. Give http://127.0.0.1:5052, for example"),
+            ));
         }
     }
 
     if let Some((url, Err(error))) =
         settings.obol_api.as_ref().map(|url| (url, url.parse::<NodeUrl>()))
     {
-        add("obol-api", url, error.to_string());
+        faults.push(Fault::new("obol-api", url, error.to_string()));
     }
 
     for address in &settings.listen {
         if let Err(error) = check_listen_address(address) {
-            add("listen", address, format!("{error}. Give 0.0.0.0:3610, for example"));
+            faults.push(Fault::new(
+                "listen",
+                address,
+                format!("{error}. Give 0.0.0.0:3610, for example"),
+            ));
         }
     }
 
@@ -79,53 +108,50 @@ fn faults(settings: &Settings) -> Vec<Fault> {
             if let Err(error) = check_peer_address(address) {
                 let reason =
                     format!("operator {number}: {error}. Give 192.0.2.20:3610, for example");
-                add("peers", address, reason);
+                let entry = Some(number.to_string());
+                faults.push(Fault { entry, ..Fault::new("peers", address, reason) });
             }
         }
     }
 
     for relay in &settings.relays {
         if let Err(error) = check_relay_address(relay) {
-            add("relays", relay, error.to_string());
+            faults.push(Fault::new("relays", relay, error.to_string()));
         }
     }
 
     if let Err(error) = settings.validator_api() {
         let address = settings.validator_api.map(|address| address.to_string()).unwrap_or_default();
-        add("validator-api", &address, error.to_string());
+        faults.push(Fault::new("validator-api", &address, error.to_string()));
     }
 
     if settings.battery_limit > MAX_BATTERY_LIMIT {
         let reason = format!(
             "it must be a battery level of at most {MAX_BATTERY_LIMIT} percent, or 0 to turn it off"
         );
-        add("battery-limit", &settings.battery_limit.to_string(), reason);
+        faults.push(Fault::new("battery-limit", &settings.battery_limit.to_string(), reason));
     }
 
     if settings.graffiti.len() > GRAFFITI_BYTES {
         let reason =
             format!("it has {} bytes, but the limit is {GRAFFITI_BYTES}", settings.graffiti.len());
-        add("graffiti", &settings.graffiti, reason);
+        faults.push(Fault::new("graffiti", &settings.graffiti, reason));
     }
     faults
 }
 
-/// Finds the line on which a settings file gives `key` this `value`.
-fn line_of_value(text: &str, key: &str, value: &str) -> Option<usize> {
-    fn find(at: &toml::Spanned<DeValue<'_>>, value: &str) -> Option<usize> {
-        match at.get_ref() {
-            DeValue::String(text) => {
-                let gives = text == value || items([text]).iter().any(|item| item == value);
-                gives.then(|| at.span().start)
-            }
-            DeValue::Array(each) => each.iter().find_map(|each| find(each, value)),
-            DeValue::Table(each) => each.values().find_map(|each| find(each, value)),
-            _ => None,
+/// Returns the position of `value` in the file, if it's at or within `at`.
+fn find_value(at: &toml::Spanned<DeValue<'_>>, value: &str) -> Option<usize> {
+    match at.get_ref() {
+        DeValue::String(text) => {
+            let gives = text == value || items([text]).iter().any(|item| item == value);
+            gives.then(|| at.span().start)
         }
+        DeValue::Integer(number) if number.as_str() == value => Some(at.span().start),
+        DeValue::Array(each) => each.iter().find_map(|each| find_value(each, value)),
+        DeValue::Table(each) => each.values().find_map(|each| find_value(each, value)),
+        _ => None,
     }
-
-    let table = DeTable::parse(text).ok()?;
-    find(table.get_ref().get(key)?, value).map(|at| line_of(text, at))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //!
 //! ```text
 //! files     the node's file and those of its clusters, even if they have invalid settings
+//! problems  the invalid entries of a file
 //! list      values in effect, and where they come from
 //! change    checks and writes a change
 //! edit      turns a typed value into the file's text
@@ -16,6 +17,7 @@ mod edit;
 mod files;
 mod limits;
 mod list;
+mod problems;
 mod risks;
 mod secrets;
 #[cfg(test)]

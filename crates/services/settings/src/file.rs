@@ -149,9 +149,26 @@ pub(crate) fn write(folder: &Path, text: &str) -> Result<(), UiError> {
     // Never write an empty file. It would count as damaged, and the copy from the last start would
     // be used instead.
     let text = if text.is_empty() { "\n" } else { text };
+
+    // Replacing a symlink would silently detach the node from the file that its owner maintains.
+    let mut path = folder.join(FILE_NAME);
+    if path.is_symlink() {
+        path = path.canonicalize().map_err(|error| UiError {
+            remedy: text!("settings.brokenLink"),
+            ..unwritable(&path, &error)
+        })?;
+    }
     // Private, because addresses may contain passwords.
-    replace_private(&folder.join(FILE_NAME), text.as_bytes())
-        .map_err(|error| UiError::because(ErrorCode::Unwritable, error))
+    replace_private(&path, text.as_bytes()).map_err(|error| unwritable(&path, &error))
+}
+
+fn unwritable(path: &Path, error: &std::io::Error) -> UiError {
+    let details = format!("{}: {error}", path.display());
+    let failure = UiError::because(ErrorCode::Unwritable, details);
+    if error.kind() == std::io::ErrorKind::StorageFull {
+        return failure;
+    }
+    UiError { remedy: text!("settings.unwritable"), ..failure }
 }
 
 /// Changes values in the text of the file. Comments and everything else stay.
@@ -486,6 +503,37 @@ mod tests {
         assert_eq!((both.listen, both.metrics), (vec!["0.0.0.0:3610".to_owned()], Some(expected)));
         let off = change(None, Some(" "));
         assert_eq!((off.listen, off.metrics), (vec!["0.0.0.0:3610".to_owned()], None));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn symlink_is_kept_and_its_target_is_changed() {
+        let folder = tempfile::tempdir().unwrap();
+        let link = folder.path().join(FILE_NAME);
+        let target = folder.path().join("dotfiles").join("hearth.toml");
+        std::os::unix::fs::symlink("dotfiles/hearth.toml", &link).unwrap();
+        let refused = change(folder.path(), &request(&["http://a:1"])).unwrap_err();
+        assert_eq!(refused.remedy, text!("settings.brokenLink"));
+
+        std::fs::create_dir(folder.path().join("dotfiles")).unwrap();
+        std::fs::write(&target, "quic = false\n").unwrap();
+        change(folder.path(), &request(&["http://a:1"])).unwrap();
+        assert!(link.is_symlink());
+        let text = std::fs::read_to_string(&target).unwrap();
+        assert_eq!(text, "quic = false\nbeacon-nodes = [\"http://a:1\"]\n");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn full_disk_is_called_a_full_disk() {
+        const ENOSPC: i32 = 28;
+        let full = unwritable(Path::new(FILE_NAME), &std::io::Error::from_raw_os_error(ENOSPC));
+        assert_eq!(full.message, text!("error.diskFull.message"));
+        assert_eq!(full.remedy, text!("error.diskFull.remedy"));
+
+        let denied = unwritable(Path::new(FILE_NAME), &std::io::ErrorKind::PermissionDenied.into());
+        assert_eq!(denied.message, text!("error.unwritable.message"));
+        assert_eq!(denied.remedy, text!("settings.unwritable"));
     }
 
     #[cfg(unix)]

@@ -1,5 +1,6 @@
 //! Settings of a node: `settings.toml` in the data directory, overridden by the command line.
 
+mod malformed;
 mod practice;
 mod proposals;
 mod size;
@@ -21,6 +22,8 @@ use hearth_publisher::publisher_value;
 use hearth_text::text;
 use hearth_types::typed::bare;
 use hearth_types::{Builder, Network, Networks, OwnerAddress, ValidatorPubkey};
+pub use malformed::line_of;
+pub(crate) use malformed::{Lines, MalformedEntry, syntax_error, take_malformed};
 pub use proposals::{
     GasLimitOutOfRange, InvalidBuilders, PROPOSER_CONFIG, builders_at, check_gas_limit,
     with_gas_limit_of,
@@ -29,8 +32,6 @@ use serde::Deserialize;
 pub use size::{TooLarge, check_size, first_faults};
 pub use ssv::{PrivateSsvNetwork, SsvSettings};
 use thiserror::Error;
-pub use values::line_of;
-pub(crate) use values::syntax_error;
 
 use crate::testnet::Testnet;
 
@@ -265,7 +266,7 @@ impl Settings {
         let path = folder.join(FILE_NAME);
         match read_text(folder) {
             Ok(text) => toml::from_str(&text).map_err(|error: toml::de::Error| {
-                let faults = values::malformed_settings(&text);
+                let faults = malformed::malformed_settings(&text);
                 let reason = if faults.is_empty() {
                     error.message().to_owned()
                 } else {

@@ -10,6 +10,7 @@ use hearth_settings::config::has_secret;
 use hearth_settings::keys::{KeyPath, Kind};
 use serde_json::json;
 
+use super::probe::client_warnings;
 use super::show::entry_at;
 use super::store::Store;
 use super::{FileArguments, text};
@@ -138,6 +139,7 @@ async fn apply(
         reply = store.change(edits, true).await?;
     }
 
+    let warnings = Box::pin(client_warnings(&store, &edit)).await;
     let entry = KeyPath::parse(&edit.key).ok().and_then(|path| entry_at(&reply.config, path));
     if json {
         print_json(&json!({
@@ -146,9 +148,14 @@ async fn apply(
             "running": reply.config.running,
             "restart_needed": entry.as_ref().is_some_and(|entry| entry.restart_needed),
             "problems": reply.config.problems,
+            "warnings": warnings,
         }));
     } else {
         output::verbatim(summary(&edit, entry.as_ref(), &reply));
+        if !warnings.is_empty() {
+            output::warnings(&warnings);
+            output::stderr_line("\nThe setting is saved anyway. Check it before you rely on it.");
+        }
         for note in entry.iter().flat_map(|entry| consequences(&store, entry, &reply)) {
             output::line(note);
         }

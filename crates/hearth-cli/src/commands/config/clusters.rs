@@ -8,7 +8,7 @@ use hearth_api::settings::ConfigTarget;
 use hearth_cluster::{VerifyOptions, read_identity, show};
 use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_settings::keys::is_other_operator;
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, ForkVersion};
 
 use crate::output;
 
@@ -20,6 +20,8 @@ pub(super) struct Cluster {
     name: String,
     /// The hash of its cluster lock, or `None` if the lock is unreadable.
     pub(super) id: Option<ClusterId>,
+    /// Its network's genesis fork version, or `None` if the lock is unreadable.
+    pub(super) fork_version: Option<ForkVersion>,
     /// The node records (ENR) of its operators. Empty if the lock is unreadable.
     operators: Vec<String>,
 }
@@ -47,13 +49,15 @@ impl Cluster {
                 target,
                 name: String::new(),
                 id: None,
+                fork_version: None,
                 operators: Vec::new(),
             };
         };
 
         let id = facts.lock_hash.and_then(|hash| hash.parse().ok());
         let operators = facts.operators.into_iter().map(|operator| operator.enr).collect();
-        Self { directory, target, name: facts.name, id, operators }
+        let fork_version = facts.fork_version.parse().ok();
+        Self { directory, target, name: facts.name, id, fork_version, operators }
     }
 
     /// The name of its directory in `clusters/`, or `None` if it's in the data directory itself.

@@ -132,12 +132,20 @@ pub(super) fn warn_of_problems(config: &ConfigReply) {
             Some(directory) => format!("--cluster {}", output::argument(directory)),
             None => "--node-file".to_owned(),
         };
-        let key = output::argument(&problem.key);
-        let reason =
-            output::plain(&format!("{key} in {} is invalid: {}", problem.file, problem.reason));
+        let name = output::argument(problem.entry.as_ref().unwrap_or(&problem.key));
+        let place = match problem.line {
+            Some(line) => format!("on line {line} of {}", problem.file),
+            None => format!("in {}", problem.file),
+        };
+        let reason = output::plain(&format!("{name} {place} is invalid: {}", problem.reason));
+
+        let remedy = if problem.removable {
+            format!("Correct it, or remove it:\n  `hearth config unset {name} {file_option}`")
+        } else {
+            "Correct it in a text editor.".to_owned()
+        };
         output::stderr_line(format!(
-            "\nWarning: {reason}.\n  This can keep your node from starting. Set a valid value, or remove it:\n  \
-             `hearth config unset {key} {file_option}`"
+            "\nWarning: {reason}.\n  This can keep your node from starting. {remedy}"
         ));
     }
 }

@@ -11,7 +11,8 @@ use hearth_model::settings::{
     ChangeConfigReply, ChangeConfigRequest, ConfigEdit, ConfigProblem, ConfigReply, ConfigTarget,
 };
 
-use super::files::{Files, SSV, SettingsFile};
+use super::files::{Files, SettingsFile};
+use super::problems::SSV;
 use super::risks::risk;
 use super::{edit, limits};
 use crate::file;

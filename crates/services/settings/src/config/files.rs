@@ -6,16 +6,10 @@ use std::path::{Path, PathBuf};
 use hearth_home::folder::{cluster_folders, refuse_newer};
 use hearth_model::error::{ErrorCode, UiError};
 use hearth_model::settings::{ConfigProblem, ConfigTarget};
-use serde::Deserialize;
 use toml::{Table, Value};
 
-use crate::check::reasons;
-use crate::keys::{KeyPath, suggest};
-use crate::secrets::redacted_error;
+use super::problems::check_entries;
 use crate::settings::{FILE_NAME, Settings, read_text, syntax_error};
-
-/// The `[ssv]` table, the only one whose entries are separate settings.
-pub(super) const SSV: &str = "ssv";
 
 /// The settings files that a request refers to.
 pub(super) struct Files {
@@ -98,8 +92,7 @@ impl SettingsFile {
         Self::parse(&self.folder, self.cluster.clone(), text)
     }
 
-    /// Parses and checks each setting separately, by the same rules as a starting node. An invalid
-    /// setting is listed in `problems`, and doesn't affect the others.
+    /// An invalid entry is listed in `problems`, and doesn't affect the others.
     fn parse(folder: &Path, cluster: Option<String>, text: String) -> Result<Self, UiError> {
         let path = folder.join(FILE_NAME);
         let Ok(table) = text.parse::<Table>() else {
@@ -110,31 +103,11 @@ impl SettingsFile {
             });
         };
 
-        let mut readable = Table::new();
-        let mut problems = Vec::new();
-        for (key, value) in split_into_settings(&table) {
-            let mut alone = Table::new();
-            insert(&mut alone, &key, value.clone());
-            let reasons = match Settings::deserialize(alone) {
-                Ok(settings) => {
-                    insert(&mut readable, &key, value.clone());
-                    reasons(&settings)
-                }
-                Err(error) => vec![describe_malformed(&key.join("."), &error)],
-            };
-            if reasons.is_empty() {
-                continue;
-            }
-
-            problems.extend(reasons.iter().map(|reason| ConfigProblem {
-                key: key.join("."),
-                reason: redacted_error(reason, value),
-                file: path.display().to_string(),
-                cluster: cluster.clone(),
-            }));
+        let (settings, mut problems) = check_entries(&text, &table);
+        for problem in &mut problems {
+            problem.file = path.display().to_string();
+            problem.cluster.clone_from(&cluster);
         }
-
-        let settings = Settings::deserialize(readable).unwrap_or_default();
         Ok(Self { folder: folder.to_owned(), cluster, text, table, settings, problems })
     }
 
@@ -151,42 +124,5 @@ impl SettingsFile {
 
     pub(super) fn problem_with(&self, key: &str) -> Option<&ConfigProblem> {
         self.problems.iter().find(|problem| problem.key == key)
-    }
-}
-
-/// Returns each setting's key path and value. Each entry of `[ssv]` is a setting of its own.
-fn split_into_settings(table: &Table) -> Vec<(Vec<&str>, &Value)> {
-    let mut settings = Vec::new();
-    for (name, value) in table {
-        match value {
-            Value::Table(parts) if name == SSV => {
-                settings
-                    .extend(parts.iter().map(|(part, value)| (vec![SSV, part.as_str()], value)));
-            }
-            _ => settings.push((vec![name.as_str()], value)),
-        }
-    }
-    settings
-}
-
-fn insert(table: &mut Table, key: &[&str], value: Value) {
-    match key {
-        [] => {}
-        [name] => drop(table.insert((*name).to_owned(), value)),
-        [name, rest @ ..] => {
-            if let Value::Table(inner) = table.entry(*name).or_insert_with(|| Table::new().into()) {
-                insert(inner, rest, value);
-            }
-        }
-    }
-}
-
-fn describe_malformed(key: &str, error: &toml::de::Error) -> String {
-    if key == SSV || KeyPath::parse(key).is_ok() {
-        return error.message().trim_end().to_owned();
-    }
-    match suggest(key) {
-        Some(known) => format!("there's no such setting. The closest one is {known}"),
-        None => "there's no such setting".to_owned(),
     }
 }

@@ -263,6 +263,54 @@ fn invalid_settings_are_repaired_one_by_one() {
 }
 
 #[test]
+fn problem_names_its_line_and_entry_and_no_other_value_is_removable() {
+    let peers = "[peers]\n2 = ['h:1']\n3 = ['h:2']\n";
+    let label = format!("[labels]\n0x{} = 'Ours'\n", "8d".repeat(48));
+    let testnet = "[testnet]\nname = 'a'\nfork-version = '0x10000000'\ngenesis-timestamp = 1\n";
+    let owner = format!("ssv-owners = [\n'0x{}',\n'0x12',\n]", "11".repeat(20));
+    for (text, name, line, removable, reason) in [
+        (format!("{peers}gas-limit = 60000000"), "peers.gas-limit", 4, true, "Move this line"),
+        (format!("{peers}relays = ['a', 'b']"), "peers.relays", 4, false, "Move this line"),
+        (format!("{label}nickname = 'Maya'"), "labels.nickname", 3, true, "Move this line"),
+        ("[ssv]\nquic = false".into(), "ssv.quic", 2, true, "Move this line"),
+        (format!("{testnet}chain-id = 5\nquic = false"), "testnet.quic", 6, true, "Move this line"),
+        (format!("{testnet}chain-id = 'x'"), "testnet.chain-id", 5, false, "invalid type"),
+        (testnet.into(), "testnet", 1, false, "chain-id"),
+        ("[ssv]\nlisten = 'h'".into(), "ssv.listen", 2, true, "address"),
+        (format!("{peers}4 = 'h'"), "peers.4", 4, true, "operator 4"),
+        (format!("{peers}4 = 'h:1 h'"), "peers.4", 4, false, "operator 4"),
+        (format!("{peers}'a.b' = 'h:1'"), "peers.a.b", 4, false, "operator number"),
+        (peers.replace("peers", "peer"), "peer", 1, false, "closest one is peers"),
+        ("beacon-nodes = [\n'http://a:1',\n'b',\n]".into(), "beacon-nodes", 3, false, "item 2"),
+        (owner, "ssv-owners", 3, false, "item 2"),
+        ("\nbattery-limit = 91".into(), "battery-limit", 2, true, "percent"),
+    ] {
+        let home = Home::new(&text);
+        let problems = || list_files(home.path(), &ConfigTarget::Automatic).unwrap().problems;
+        let [problem] = problems().try_into().unwrap();
+        let found = problem.entry.as_deref().unwrap_or(&problem.key);
+        assert_eq!(
+            (found, problem.line, problem.removable),
+            (name, Some(line), removable),
+            "{text}"
+        );
+        assert!(problem.reason.contains(reason), "{problem:?}");
+
+        let at_start = Settings::load(home.path())
+            .and_then(|settings| check_settings(&settings, home.path()))
+            .unwrap_err();
+        assert!(at_start.to_string().contains(&format!("line {line}")), "{at_start}");
+
+        if removable {
+            home.unset(name).unwrap();
+            assert_eq!(problems(), []);
+            let mut kept = text.lines().zip(1..).filter(|(_, number)| *number != line);
+            assert!(kept.all(|(kept, _)| home.text().contains(kept)), "{text}");
+        }
+    }
+}
+
+#[test]
 fn change_reaches_the_only_cluster_and_several_need_a_choice() {
     let home = Home::new("");
     let family = home.add_cluster("family", "nickname = 'Old'\n");

@@ -1,5 +1,4 @@
-//! Parses individual values of `settings.toml`, in each form that's accepted, and reports malformed
-//! ones with their line.
+//! Parses individual values of `settings.toml`, in each form that's accepted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,10 +9,6 @@ use hearth_model::secret::Secret;
 use hearth_types::typed::{AddressError, Prefixed, bare, items};
 use hearth_types::{OwnerAddress, ValidatorPubkey};
 use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};
-use toml::de::DeTable;
-
-use super::{Settings, first_faults};
-use crate::secrets::redacted_error;
 
 /// Maximum number of SSV accounts to watch. Each adds requests to the execution client.
 const MAX_OWNERS: usize = 16;
@@ -126,45 +121,9 @@ pub(super) fn token<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Secret>
     token.map(Some).ok_or_else(wrong)
 }
 
-/// Describes the malformed parts of a settings file, each with its line and reason. It doesn't
-/// quote the lines themselves, because an address may contain a password.
-pub(super) fn malformed_settings(text: &str) -> Vec<String> {
-    let (table, errors) = DeTable::parse_recoverable(text);
-    let line = |offset: usize| line_of(text, offset);
-
-    if !errors.is_empty() {
-        let error_line = |error: &toml::de::Error| error.span().map_or(1, |span| line(span.start));
-        return first_faults(
-            errors.iter().map(|error| format!("line {}: {}", error_line(error), error.message())),
-        );
-    }
-
-    // Deserializing stops at the first error, so try each top-level setting separately.
-    let values: toml::Table = toml::from_str(text).unwrap_or_default();
-    let fault = |key: &toml::Spanned<toml::de::DeString<'_>>| {
-        let name = key.get_ref().as_ref();
-        let value = values.get(name)?;
-        let alone = toml::Table::from_iter([(name.to_owned(), value.clone())]);
-        let error = Settings::deserialize(alone).err()?;
-        let reason = redacted_error(error.message().trim_end(), value);
-        Some(format!("line {}, {name}: {reason}", line(key.span().start)))
-    };
-    first_faults(table.get_ref().keys().filter_map(fault))
-}
-
-/// Place and reason of the first syntax error in a text. It quotes no value.
-pub(crate) fn syntax_error(text: &str) -> String {
-    malformed_settings(text).into_iter().next().unwrap_or_default()
-}
-
-/// Line number of a position in a text, from 1.
-pub fn line_of(text: &str, at: usize) -> usize {
-    text.bytes().take(at).filter(|byte| *byte == b'\n').count().saturating_add(1)
-}
-
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::settings::Settings;
 
     fn read(text: &str) -> Settings {
         toml::from_str(text).unwrap_or_else(|error| panic!("{text}: {error}"))
@@ -183,35 +142,5 @@ mod tests {
         ] {
             assert_eq!(read(text), expected, "{text}");
         }
-    }
-
-    #[test]
-    fn each_malformed_setting_is_reported_with_line_and_form() {
-        let text = "beacon-node = 'http://a:1'\nnickname = 'Maya'\nmetrics = 'localhost'\n\n[peers]\n2 = ['h:1']\nx = ['h:2']\n";
-        let faults = malformed_settings(text);
-        let expected = [
-            ("line 1, beacon-node", "beacon-nodes"),
-            ("line 3, metrics", "127.0.0.1:3620"),
-            ("line 5, peers", "`x`"),
-        ];
-        assert_eq!(faults.len(), expected.len(), "{faults:#?}");
-        for (place, form) in expected {
-            assert!(
-                faults.iter().any(|fault| fault.contains(place) && fault.contains(form)),
-                "{place}: {faults:#?}"
-            );
-        }
-        for secret in ["'hunter2'", "8675309", "['hunter2']"] {
-            let faults = malformed_settings(&format!("validator-api-token = {secret}"));
-            let is_silent =
-                |fault: &String| !fault.contains("hunter2") && !fault.contains("8675309");
-            assert!(faults.len() == 1 && faults.iter().all(is_silent), "{secret}: {faults:#?}");
-        }
-        let faults = malformed_settings("metrics = 'http://maya:hunter2@a:1'");
-        assert!(faults[0].contains("http://…@a:1"), "{faults:#?}");
-        let broken = "beacon-nodes = ['http://maya:hunter2@a:1\nnickname = \n";
-        let faults = malformed_settings(broken);
-        assert!(faults.iter().any(|fault| fault.starts_with("line 1")), "{faults:#?}");
-        assert!(faults.iter().all(|fault| !fault.contains("hunter2")), "{faults:#?}");
     }
 }
