@@ -600,7 +600,7 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
     let other = &format!("0x{}00dead\nyes\n", "11".repeat(17));
     let right = &format!("{BURN_ADDRESS}\nyes\n");
     let steps: [(&str, &str, &str); 7] = [
-        (by_page, "no\n", "must be sent from 0x0000…dEaD"),
+        (by_page, "no\n", &format!("must be sent from {BURN_ADDRESS}")),
         (by_file, other, "you pasted"),
         (by_values, other, "you pasted"),
         (by_values, right, "32000000000000000000 wei"),
@@ -611,8 +611,9 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
     for (words, typed, expected) in steps {
         let output = in_terminal(folder, words, typed);
         assert!(output.contains(expected), "{words}: {output}");
+        // The page enforces the sender, so that command doesn't ask for the address.
         assert!(
-            typed == right || !output.contains(BURN_ADDRESS),
+            typed == right || words == by_page || !output.contains(BURN_ADDRESS),
             "{words} shows the answer: {output}"
         );
     }

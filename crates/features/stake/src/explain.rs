@@ -44,11 +44,15 @@ impl Explanation {
         self.effects.push(sentences);
     }
 
-    /// Replaces `text` in every field that can contain an address.
-    pub(crate) fn replace(&mut self, text: &str, replacement: &str) {
+    /// Adds a validator's whole key, so that the owner can compare it. The dialog has its own.
+    pub(crate) fn add_key(&mut self, key: ValidatorPubkey) {
+        self.effects.push(text!("stake.effect.key", key));
+    }
+
+    /// Replaces `text` in every field that the dialog can show an address in.
+    pub(crate) fn replace_in_dialog(&mut self, text: &str, replacement: &str) {
         let TransactionSheet { effect, from, to, warnings, background, .. } = &mut self.sheet;
-        let lists =
-            [&mut self.effects, &mut self.warnings, warnings, background].into_iter().flatten();
+        let lists = [&mut self.warnings, warnings, background].into_iter().flatten();
         for part in lists.chain([effect]).chain(&mut from.address).chain(&mut to.address) {
             *part = part.replace(text, replacement);
         }
@@ -191,6 +195,13 @@ pub(crate) fn explain_effects(subject: Subject, state: &ChainState) -> Explanati
         }
     };
 
+    if let Action::Move(target) = action {
+        explanation.effects.push(text!("stake.effect.sourceKey", key));
+        explanation.effects.push(text!("stake.effect.targetKey", key = target));
+    } else {
+        explanation.add_key(key);
+    }
+
     // Keep the cautions and the background that were added above.
     let sheet = TransactionSheet {
         warnings: explanation.sheet.warnings,
@@ -227,6 +238,7 @@ pub(crate) fn explain_unchecked_exit(checked: &CheckedTransaction) -> Explanatio
     };
     explanation.add_caution(text!("stake.effect.penalties"));
     explanation.effects.push(text!("stake.effect.permanent"));
+    explanation.add_key(checked.validator);
     explanation
 }
 

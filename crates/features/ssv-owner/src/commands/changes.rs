@@ -112,7 +112,11 @@ impl Chain {
         let meanings = [text!("ssv.change.function"), text!("ssv.change.arguments")];
         let transaction = for_wallet(call, self.network.chain_id, decision.title.clone(), meanings);
         let sheet = Some(Box::new(sheet::build_confirmation(&decision, &transaction)));
-        let rules::Decision { effects, warnings, phrase, .. } = decision;
+        let rules::Decision { call, mut effects, warnings, phrase, .. } = decision;
+        // For the command line, because the title only has an abbreviated key or a count.
+        if let rules::Call::Exit(keys) | rules::Call::Remove(keys) = call {
+            effects.extend(keys.iter().map(|key| text!("stake.effect.key", key)));
+        }
         SsvPrepared { effects, warnings, phrase, transaction, sheet }
     }
 

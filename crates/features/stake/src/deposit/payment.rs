@@ -34,8 +34,9 @@ pub(crate) struct Payment {
     controller: Controller,
     warnings: Vec<String>,
     way: PaymentMethod,
-    /// Whether the explanation abbreviates the withdrawal address. It does while the payer has yet
-    /// to prove the address, so that they can't simply copy it from there.
+    /// Whether the app's dialog abbreviates the withdrawal address. It does while the payer has yet
+    /// to prove the address, so that they can't simply copy it from there. The command line shows
+    /// all of it, because it has already asked for any pasted address by then.
     hides_address: bool,
 }
 
@@ -191,7 +192,7 @@ impl Payment {
         }
 
         if self.hides_address {
-            explanation.replace(&address, &abbreviate_address(&address));
+            explanation.replace_in_dialog(&address, &abbreviate_address(&address));
         }
         explanation
     }
@@ -236,6 +237,10 @@ impl Payment {
                 if *receiver == FileReceiver::Manager {
                     let address = Some(checksum_address(&self.due.withdrawal_address));
                     sheet.to = SheetParty { name: text!("sheet.manager"), address };
+                }
+
+                for key in validators.iter().filter(|key| **key != self.due.subject.validator) {
+                    explanation.add_key(*key);
                 }
             }
         }

@@ -233,13 +233,30 @@ fn without_a_pasted_address_the_deposit_is_sent_from_it_and_there_is_no_file() {
 
 // Shows: payer-proves-address
 #[test]
-fn explanation_for_a_sender_has_no_address_to_copy() {
+fn dialog_for_a_sender_has_no_address_to_copy() {
     let foreign = adding(SOURCE, ETH, |_| {}, Controller::Account);
     for (verdict, address) in [(rest(Controller::Account), address()), (foreign, OWNER)] {
         let payment = Payment::new(verdict, None, Some(&AddressProof::Sender)).unwrap();
-        let text = format!("{:?}", payment.explain(&hoodi()));
+        let text = format!("{:?}", payment.explain(&hoodi()).into_reply(payment.hash()).sheet);
         let whole = checksum_address(&address);
         assert!(!text.contains(&whole) && text.contains(&format!("…{}", &whole[38..])), "{text}");
+    }
+}
+
+#[test]
+fn command_line_gets_the_whole_key_and_address() {
+    for (file_for, proof) in [(None, AddressProof::Sender), (None, pasted()), (LAUNCHPAD, pasted())]
+    {
+        let payment = Payment::new(rest(Controller::Account), file_for, Some(&proof)).unwrap();
+        let text = payment.explain(&hoodi()).effects.join("\n");
+        let keys = match payment.method() {
+            PaymentMethod::Transaction(checked, _) => vec![checked.validator],
+            PaymentMethod::File(batch, _) => batch.validators.clone(),
+        };
+        for key in keys {
+            assert_eq!(text.matches(&key.to_string()).count(), 1, "{text}");
+        }
+        assert!(text.contains(&checksum_address(&address())), "{text}");
     }
 }
 

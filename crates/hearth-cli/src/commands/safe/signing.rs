@@ -50,7 +50,11 @@ pub(super) async fn run(
 
     // The first request only explains the action.
     let explained = client.prepare_shared(request.clone()).await.map_err(add_override_hint)?;
-    output::stderr_line(text::explanation(&explained, is_payment.then_some(&shared.risk)));
+    output::stderr_line(text::explanation(
+        &explained,
+        &shared.validator,
+        is_payment.then_some(&shared.risk),
+    ));
     let confirmations = confirmations(command, shared, explained.asks.as_ref(), ask)?;
     if !signing.yes && !ask_to_confirm("Type yes to continue with your wallet:", "yes") {
         bail!("nothing was prepared");

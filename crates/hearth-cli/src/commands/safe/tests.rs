@@ -167,12 +167,14 @@ fn unknown_payment_is_not_unpaid_and_a_loss_has_its_sign() {
 fn explanation_has_the_risk_first_and_each_recipient_and_hash() {
     let sheet = hearth_api::sheet::TransactionSheet {
         warnings: vec!["Risk.".into()],
+        permanent: true,
         ..Default::default()
     };
     let transfer = json!({"position": 1, "name": "Sam\nTo", "to": "0xA1", "amount_wei": "250000000000000001", "reserved": true});
     let [domain, message] = [1, 2].map(|byte| Root::new([byte; 32]));
     let reply = json!({"sheet": sheet, "transfers": [transfer], "domain_hash": domain, "message_hash": message, "hash": domain});
-    let shown = text::explanation(&from_value(reply).unwrap(), Some("Risk."));
+    let shown = text::explanation(&from_value(reply).unwrap(), "0x8d30", Some("Risk."));
+    assert!(shown.contains("Validator     0x8d30"), "{shown}");
     assert_eq!(shown.rfind("Risk."), Some(0));
     let end = format!(
         "0xA1  0.250000000000000001 ETH  reserve of Sam\u{fffd}To\n  Domain hash   {domain}\n  Message hash  {message}"
@@ -188,7 +190,7 @@ fn payment_goes_to_the_safe_and_not_to_its_payer() {
         json!({"position": 1, "name": "Sam", "to": "0x5A", "amount_wei": "1", "reserved": false});
     let reply = json!({"sheet": sheet, "transfers": [transfer], "hash": Root::new([1; 32])});
     assert!(
-        text::explanation(&from_value(reply).unwrap(), None)
+        text::explanation(&from_value(reply).unwrap(), "0x8d30", None)
             .ends_with("To            0x5A  The Safe")
     );
 }

@@ -260,7 +260,11 @@ fn proposal_lines(shared: &SharedStakeView, proposal: &SharedProposal) -> [Strin
 
 /// Builds the confirmation that a member reads before their wallet opens. If there's a `risk`
 /// warning, it's shown first and isn't repeated among the other warnings.
-pub(super) fn explanation(reply: &PrepareSharedReply, risk: Option<&str>) -> String {
+pub(super) fn explanation(
+    reply: &PrepareSharedReply,
+    validator: &str,
+    risk: Option<&str>,
+) -> String {
     let PrepareSharedReply { sheet, transfers, .. } = reply;
     let mut lines = Vec::new();
 
@@ -274,6 +278,9 @@ pub(super) fn explanation(reply: &PrepareSharedReply, risk: Option<&str>) -> Str
 
     let row = |title: &str, value: &str| format!("  {title:<13} {}", value.trim());
     lines.extend(sheet.amount.iter().map(|amount| row("Amount", amount)));
+    if sheet.permanent {
+        lines.push(row("Validator", validator));
+    }
 
     // A payment's only transfer is named after its sender, so show the recipient instead.
     let transfers = match transfers.as_slice() {

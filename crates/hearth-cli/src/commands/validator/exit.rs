@@ -254,7 +254,7 @@ fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail], names: &Operat
         .iter()
         .map(|validator| {
             let name = display_name(validator);
-            let key = validator.pubkey.abbreviated();
+            let key = validator.pubkey;
             format!(
                 "Validator {name} ({key}): {}. After an exit, its balance goes to {}.",
                 state(validator, facts.needed, names),

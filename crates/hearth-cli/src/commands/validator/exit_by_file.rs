@@ -241,5 +241,5 @@ fn submit(
 }
 
 fn name(validator: ActiveValidator) -> String {
-    format!("Validator {} ({})", validator.index, validator.pubkey.abbreviated())
+    format!("Validator {} ({})", validator.index, validator.pubkey)
 }
