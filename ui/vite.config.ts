@@ -68,6 +68,13 @@ export default defineConfig({
   },
   build: { target: ["es2023", "safari17.5", "chrome120"], assetsInlineLimit: 0, modulePreload: { polyfill: false } },
   server: {
-    fs: { allow: [here("."), here("../crates/services/api/bindings"), here("../crates/obol/obol/src/cluster")] },
+    fs: {
+      allow: [
+        here("."),
+        here("../crates/services/api/bindings"),
+        here("../crates/obol/obol/src/cluster"),
+        here("../crates/core/files/src/passphrase"),
+      ],
+    },
   },
 });

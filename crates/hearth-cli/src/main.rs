@@ -34,6 +34,7 @@ mod invocation;
 mod keychain;
 mod line_queue;
 mod logging;
+mod new_passphrase;
 mod node;
 mod output;
 mod plan_text;

@@ -12,9 +12,6 @@ use zeroize::Zeroizing;
 /// Largest secret file, far above the size of any secret.
 const MAX_BYTES: u64 = 1 << 20;
 
-/// The shortest passphrase that a new backup accepts.
-pub(crate) const MIN_PASSPHRASE_CHARS: usize = 12;
-
 /// Reads a password from the first non-empty line of `file`, or else prompts with `question`.
 /// `instead` is the option that names a file, for the error when there's no terminal.
 pub(crate) fn secret(file: Option<&Path>, question: &str, instead: &str) -> anyhow::Result<Secret> {

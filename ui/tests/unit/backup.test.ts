@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 
+import strength from "../../../crates/core/files/src/passphrase/strength.json";
 import { t } from "../../src/lib/messages";
 import { clusterBackupName, operatorBackupName } from "../../src/screens/keys/file-name";
 import { generateWords, ownPassphraseProblem, typedWordsProblem, WORDS } from "../../src/screens/keys/passphrase";
@@ -35,28 +36,15 @@ describe("a generated passphrase", () => {
 });
 
 describe("a passphrase that the user chooses", () => {
-  test.each([
-    "aaaaaaaaaaaa",
-    "AaAaAaAaAaAa",
-    "aaaabbbbcccc",
-    "abcabcabcabc",
-    "123456789012",
-    "987654321098",
-    "qwertyuiop12",
-    "Password1234!",
-    "passwordpassword",
-    "hearth backup",
-  ])("is too weak as %j", (passphrase) => {
+  test.each(strength.examples.too_short)("is too short as %j", (passphrase) => {
+    expect(ownPassphraseProblem(passphrase, passphrase)).toBe(t("backup.needsWords"));
+  });
+
+  test.each(strength.examples.guessable)("is too weak as %j", (passphrase) => {
     expect(ownPassphraseProblem(passphrase, passphrase)).toBe(t("backup.tooWeak"));
   });
 
-  test.each([
-    "amber bridge",
-    "kT9#vq2Lx!7m",
-    "my password is a blue heron",
-    "зелёный чайник",
-    "春の夜に古い橋を渡る白い猫",
-  ])("is accepted as %j", (passphrase) => {
+  test.each(strength.examples.accepted)("is accepted as %j", (passphrase) => {
     expect(ownPassphraseProblem(passphrase, passphrase)).toBeNull();
   });
 

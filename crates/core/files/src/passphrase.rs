@@ -3,10 +3,13 @@
 //! Earlier versions of Hearth used the first line of a file unchanged, including any byte-order
 //! mark, spaces and quotes. Their backups still open, because those forms are tried too.
 
+mod strength;
+
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
+pub use self::strength::{MIN_PASSPHRASE_CHARS, Weakness, weakness};
 use crate::text::{NotText, detect_document};
 
 /// Quotes that people and shells put around a value.

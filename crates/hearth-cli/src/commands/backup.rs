@@ -17,11 +17,9 @@ use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_cluster::{
-    BackupError, BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash,
-    test_backup,
+    BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup,
 };
 use hearth_demo::rehearsal::PracticeDirs;
-use hearth_files::passphrase::normalize_for_backup;
 use hearth_home::folder::{COMMITTEE_KEYS, LOCK, cluster_folders, home_of};
 use hearth_home::{BackupNotes, LeftBehind, NodePart};
 use hearth_settings::Settings;
@@ -34,11 +32,10 @@ use crate::data_folder::{cluster_folder, data_folder, no_cluster, remember};
 use crate::given::path;
 use crate::installation::installation;
 use crate::progress::work;
-use crate::secret::MIN_PASSPHRASE_CHARS;
 use crate::sudo::warn_after_sudo;
 use crate::verify_options::VerifyArguments;
 use crate::words::now_ms;
-use crate::{invocation, output, secret};
+use crate::{invocation, new_passphrase, output, secret};
 
 /// Subcommands of `hearth backup`.
 #[derive(Subcommand)]
@@ -148,19 +145,8 @@ impl PassphraseArguments {
     /// Reads the passphrase for a new backup. Unless it comes from a file, the user has to enter it
     /// twice.
     fn choose(&self) -> anyhow::Result<Secret> {
-        let passphrase = self
-            .read(&format!("Choose a passphrase (at least {MIN_PASSPHRASE_CHARS} characters)"))?;
-        if self.passphrase_file.is_some() {
-            return Ok(passphrase);
-        }
-
-        if normalize_for_backup(passphrase.reveal())?.chars().count() < MIN_PASSPHRASE_CHARS {
-            return Err(BackupError::WeakPassphrase.into());
-        }
-        if self.read("Repeat the passphrase")? != passphrase {
-            bail!("The passphrases don't match, so nothing was written. Run the command again.");
-        }
-        Ok(passphrase)
+        let is_from_file = self.passphrase_file.is_some();
+        new_passphrase::choose("passphrase", is_from_file, |question| self.read(question))
     }
 
     fn read(&self, question: &str) -> anyhow::Result<Secret> {
@@ -427,15 +413,4 @@ fn describe(facts: &BackupFacts) -> String {
         "  {operator} of {operators} in the cluster{named}, key shares for {}{made}\n  lock hash {lock_hash}",
         output::counted(*validators, "validator")
     )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn prompt_states_the_minimum_that_a_backup_enforces() {
-        let refusal = BackupError::WeakPassphrase.to_string();
-        assert!(refusal.contains(&format!(" {MIN_PASSPHRASE_CHARS} characters")), "{refusal}");
-    }
 }

@@ -16,7 +16,9 @@ use std::path::{Path, PathBuf};
 
 use age::secrecy::SecretString;
 use document::{CheckedDocument, Document, collect_document, settings_in};
-use hearth_files::passphrase::{UnclearPassphrase, candidate_passphrases, normalize_for_backup};
+use hearth_files::passphrase::{
+    MIN_PASSPHRASE_CHARS, UnclearPassphrase, candidate_passphrases, normalize_for_backup,
+};
 use hearth_files::state::{PREVIOUS, SHARED_PLAN, SHARED_STATE, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, create_atomically, create_synced, refuse_occupied};
 use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, cluster_folders, home_of};
@@ -42,8 +44,6 @@ const SCRYPT_LOG_N: u8 = if cfg!(test) { 4 } else { 17 };
 const MAX_SCRYPT_LOG_N: u8 = 18;
 /// The maximum length of the reason in [`BackupError::Malformed`], in characters.
 const MAX_REASON_CHARS: usize = 300;
-/// Shortest passphrase, in characters.
-const MIN_PASSPHRASE_CHARS: usize = 12;
 
 /// Why a backup couldn't be created or opened. Nothing was written.
 #[derive(Debug, Error)]

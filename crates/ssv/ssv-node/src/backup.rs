@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::keys::OperatorKeyFacts;
 use hearth_api::secret::Secret;
-use hearth_files::passphrase::{candidate_passphrases, normalize_for_backup};
+use hearth_files::passphrase::{MIN_PASSPHRASE_CHARS, candidate_passphrases, normalize_for_backup};
 use hearth_files::write::create;
 use hearth_home::folder::LOCK;
 use hearth_home::{BackupNotes, Installation, LeftBehind, NodePart, channels_file, clock};
@@ -27,8 +27,6 @@ use crate::error::{OperatorError, file_error, refused};
 use crate::folder::{add_operator, operator_folder, private_key, public_key};
 use crate::key_file::{MAX_KEY_BYTES, OperatorKeyFile};
 
-/// The minimum length of a backup's password.
-const MIN_PASSWORD_CHARACTERS: usize = 12;
 /// The JSON field that holds the settings.
 const SETTINGS_FIELD: &str = "hearth_settings";
 /// The JSON field that holds the notification channels.
@@ -206,8 +204,8 @@ pub(crate) fn write(
 ) -> Result<(), OperatorError> {
     // Other SSV clients disagree on whether whitespace around a password counts.
     let password = password.trim();
-    if password.chars().count() < MIN_PASSWORD_CHARACTERS {
-        return Err(refused(text!("ssvOperator.shortPassword", n = MIN_PASSWORD_CHARACTERS)));
+    if password.chars().count() < MIN_PASSPHRASE_CHARS {
+        return Err(refused(text!("ssvOperator.shortPassword", n = MIN_PASSPHRASE_CHARS)));
     }
     let password = Password::new(password);
 

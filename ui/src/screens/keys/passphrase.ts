@@ -1,3 +1,5 @@
+// The command line checks new passphrases with the same limits, in strength.rs next to them.
+import strength from "../../../../crates/core/files/src/passphrase/strength.json";
 // 2,048 words from the EFF's long dice list (Electronic Frontier Foundation, CC BY 3.0 US). None is on the BIP-39
 // list, so a passphrase can't be mistaken for a wallet's recovery phrase.
 import wordList from "../../../../crates/obol/obol/src/cluster/words.txt?raw";
@@ -7,24 +9,9 @@ export const WORDS: readonly string[] = wordsOf(wordList);
 
 /** With 11 bits per word, a generated passphrase has 77 bits. */
 const WORD_COUNT = 7;
-/** The node refuses shorter passphrases. */
-const MIN_LENGTH = 12;
-const MIN_UNPREDICTABLE_CHARACTERS = 8;
 
 /** Runs of characters that every password cracker tries first, forward and backward. */
-const COMMON_RUNS = [
-  "abcdefghijklmnopqrstuvwxyz",
-  "01234567890",
-  "qwertyuiop",
-  "asdfghjkl",
-  "zxcvbnm",
-  "password",
-  "passphrase",
-  "hearth",
-  "backup",
-  "ethereum",
-  "validator",
-].flatMap((run) => [run, [...run].reverse().join("")]);
+const COMMON_RUNS = strength.common_runs.flatMap((run) => [run, [...run].reverse().join("")]);
 
 /** Random words for a new passphrase. */
 export function generateWords(): string[] {
@@ -54,8 +41,8 @@ export function typedWordsProblem(words: readonly string[], typed: string): stri
 /** What is wrong with a new passphrase that the user chose; `null` if nothing is. Existing ones are never checked. */
 export function ownPassphraseProblem(passphrase: string, again: string): string | null {
   const normalized = wordsOf(passphrase).join(" ");
-  if ([...normalized].length < MIN_LENGTH) return t("backup.needsWords");
-  if (countUnpredictable(normalized) < MIN_UNPREDICTABLE_CHARACTERS) return t("backup.tooWeak");
+  if ([...normalized].length < strength.min_characters) return t("backup.needsWords");
+  if (countUnpredictable(normalized) < strength.min_unpredictable_characters) return t("backup.tooWeak");
   if (again === "") return t("backup.needsRepeat");
   return passphrase === again ? null : t("backup.needsSame");
 }

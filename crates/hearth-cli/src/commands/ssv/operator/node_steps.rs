@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_api::ssv_operator::{
@@ -21,12 +21,12 @@ use crate::commands::status::own_part;
 use crate::commands::validator::deposit::gwei;
 use crate::given::path;
 use crate::node::{NodeArguments, run_node_command};
-use crate::output;
 use crate::output::print_json;
 use crate::prompt::ask_to_confirm;
-use crate::secret::{MIN_PASSPHRASE_CHARS, secret};
+use crate::secret::secret;
 use crate::wallet::WalletArguments;
 use crate::words::now_ms;
+use crate::{new_passphrase, output};
 
 /// Commands for the operator of a running node.
 #[derive(Subcommand)]
@@ -210,14 +210,7 @@ impl BackupArguments {
     fn read(&self) -> anyhow::Result<(String, Secret)> {
         let ask =
             |question: &str| secret(self.password_file.as_deref(), question, "--password-file");
-        let password = ask(&format!(
-            "Choose a password for the backup (at least {MIN_PASSPHRASE_CHARS} characters)"
-        ))?;
-        ensure!(
-            self.password_file.is_some()
-                || ask("Repeat the password")?.reveal() == password.reveal(),
-            "the passwords don't match"
-        );
+        let password = new_passphrase::choose("password", self.password_file.is_some(), ask)?;
         Ok((absolute(&self.file)?, password))
     }
 }
