@@ -97,12 +97,11 @@ impl Friend {
         clusters.retain(|cluster| cluster.has(Feature::KeyShares));
 
         let is_in_lobby = forming.as_ref().is_some_and(|forming| forming.formed.is_none());
-        let words = match (&forming, clusters.last()) {
-            _ if committee.is_some() && !is_in_lobby => self.seat.words.clone(),
-            (Some(Forming { formed: Some(formed), .. }), _) => formed.words.clone(),
-            (Some(forming), _) => forming.words.clone(),
-            (None, Some(cluster)) => details(node, cluster).await?.cluster_words,
-            (None, None) => Vec::new(),
+        // Only report words that the user is asked to compare. A finished cluster has others.
+        let words = match &forming {
+            Some(forming) if is_in_lobby => forming.words.clone(),
+            _ if committee.is_some() => self.seat.words.clone(),
+            _ => Vec::new(),
         };
         self.report.send_modify(|report| report.words = words);
 

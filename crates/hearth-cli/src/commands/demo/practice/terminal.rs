@@ -87,9 +87,12 @@ impl Terminal {
         before: Option<&RehearsalState>,
         state: &RehearsalState,
     ) {
-        let known = Vec::from_iter(
-            before.iter().flat_map(|before| &before.operators).map(describe_operator),
-        );
+        // It isn't news when an operator has no more words to compare.
+        let mut known = Vec::new();
+        for operator in before.iter().flat_map(|before| &before.operators) {
+            let without_words = PracticeOperator { words: Vec::new(), ..operator.clone() };
+            known.extend([describe_operator(operator), describe_operator(&without_words)]);
+        }
         for line in state.operators.iter().map(describe_operator) {
             if !known.contains(&line) {
                 output::line(line);
