@@ -28,7 +28,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
-use crate::{conventions, help, renamed};
+use crate::{conventions, help, option_headings, renamed};
 
 /// Run Ethereum validators together with other operators. Nobody holds the full key.
 #[derive(Parser)]
@@ -163,7 +163,9 @@ enum Command {
 
 /// The whole tree, as the parser, the help and the completions use it.
 pub(crate) fn tree() -> clap::Command {
-    help::in_groups(renamed::describe_aliases(conventions::apply(Cli::command())))
+    help::in_groups(renamed::describe_aliases(option_headings::apply(conventions::apply(
+        Cli::command(),
+    ))))
 }
 
 impl Cli {

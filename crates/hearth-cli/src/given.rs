@@ -76,3 +76,8 @@ pub(crate) fn socket(text: &str) -> Result<std::net::SocketAddr, &'static str> {
     hearth_types::typed::parse_socket(text)
         .ok_or("enter an address on this computer with a port, such as 127.0.0.1:3620")
 }
+
+/// Parses an operator's number, where people may well type a name.
+pub(crate) fn operator_number(text: &str) -> Result<u8, &'static str> {
+    text.parse().map_err(|_| "enter the operator's number, such as 4, as shown by hearth status")
+}

@@ -36,6 +36,7 @@ mod line_queue;
 mod logging;
 mod new_passphrase;
 mod node;
+mod option_headings;
 mod output;
 mod plan_text;
 mod practice;

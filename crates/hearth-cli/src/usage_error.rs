@@ -15,9 +15,10 @@ const EXIT_CODE: u8 = 2;
 const MAX_SUGGESTIONS: usize = 4;
 
 /// Words that people know from other tools.
-const SYNONYMS: [(&str, &str); 9] = [
+const SYNONYMS: [(&str, &str); 10] = [
     ("start", "run"),
     ("up", "run"),
+    ("service", "run"),
     ("down", "stop"),
     ("init", "cluster create"),
     ("leave", "cluster cancel"),
@@ -27,11 +28,20 @@ const SYNONYMS: [(&str, &str); 9] = [
     ("balance", "validator list"),
 ];
 
+/// Words that people use interchangeably to look at something.
+const VIEWING_WORDS: [&str; 3] = ["list", "show", "status"];
+
 /// Prints the help, the version or an error from clap, and returns the exit code.
 pub(crate) fn report(error: &clap::Error, tree: &Command, arguments: &[OsString]) -> ExitCode {
     // clap's own suggestions would include internal commands.
     if error.kind() == ErrorKind::InvalidSubcommand
         && let Some(message) = unknown_command(error, tree, arguments)
+    {
+        return refuse(&message, arguments);
+    }
+
+    if error.kind() == ErrorKind::UnknownArgument
+        && let Some(message) = option_before_command(error, tree, arguments)
     {
         return refuse(&message, arguments);
     }
@@ -70,24 +80,72 @@ fn unknown_command(error: &clap::Error, tree: &Command, arguments: &[OsString]) 
         _ => &[],
     };
 
-    // Find the command whose subcommand was mistyped.
-    let mut parent = String::from("hearth");
-    let mut command = tree;
-    for word in arguments.iter().skip(1).take_while(|word| *word != typed.as_str()) {
-        if let Some(inner) =
-            command.find_subcommand(word).filter(|inner| inner.get_name() != "help")
-        {
-            parent += &format!(" {}", inner.get_name());
-            command = inner;
-        }
-    }
-
+    let (parent, command) = command_before(typed, tree, arguments);
     let mut message = format!("'{parent} {typed}' isn't a command.");
-    let suggestions = suggestions(tree, &parent, typed, similar);
+    let suggestions = match viewing_command(&parent, command, typed) {
+        Some(path) => vec![path],
+        None => suggestions(tree, &parent, typed, similar),
+    };
     if !suggestions.is_empty() {
         message += &format!(" Did you mean:\n  {}", suggestions.join("\n  "));
     }
     Some(format!("{message}\nTo list the commands: {parent} --help"))
+}
+
+/// Explains an option that was given to a group of commands, but belongs to the commands in it.
+fn option_before_command(
+    error: &clap::Error,
+    tree: &Command,
+    arguments: &[OsString],
+) -> Option<String> {
+    let ContextValue::String(typed) = error.get(ContextKind::InvalidArg)? else { return None };
+    let long = typed.strip_prefix("--")?;
+    let (parent, command) = command_before(typed, tree, arguments);
+
+    let has_option =
+        |inner: &Command| inner.get_arguments().any(|option| option.get_long() == Some(long));
+    if !visible_commands(command).iter().any(|(_, inner)| has_option(inner)) {
+        return None;
+    }
+    Some(format!(
+        "'{parent}' has no option {typed}. Put it after one of its commands.\nTo list the commands: {parent} --help"
+    ))
+}
+
+/// Finds the command that the word `typed` was given to, and its full name.
+fn command_before<'a>(
+    typed: &str,
+    tree: &'a Command,
+    arguments: &[OsString],
+) -> (String, &'a Command) {
+    let is_typed =
+        |word: &OsString| word.to_string_lossy().split('=').next() == typed.split('=').next();
+    let mut path = String::from("hearth");
+    let mut command = tree;
+    for word in arguments.iter().skip(1).take_while(|word| !is_typed(word)) {
+        if let Some(inner) =
+            command.find_subcommand(word).filter(|inner| inner.get_name() != "help")
+        {
+            path += &format!(" {}", inner.get_name());
+            command = inner;
+        }
+    }
+    (path, command)
+}
+
+/// If `typed` asks to look at something, returns the command under `parent` that does that.
+fn viewing_command(parent: &str, command: &Command, typed: &str) -> Option<String> {
+    if parent == "hearth" || !VIEWING_WORDS.contains(&typed) {
+        return None;
+    }
+
+    let is_visible =
+        |word: &&str| command.find_subcommand(word).is_some_and(|inner| !inner.is_hide_set());
+    match VIEWING_WORDS.into_iter().find(is_visible) {
+        Some(word) => Some(format!("{parent} {word}")),
+        None if command.is_subcommand_required_set() => None,
+        None => Some(parent.to_owned()),
+    }
 }
 
 /// Suggests visible commands for the word `typed`, which isn't a subcommand of `parent`. `similar`
@@ -140,10 +198,29 @@ mod tests {
             ("hearth stauts", "hearth status"),
             ("hearth invit", "hearth cluster create"),
             ("hearth validator exti", "hearth validator exit"),
+            ("hearth alerts channels list", "hearth alerts channels"),
+            ("hearth validator status", "hearth validator list"),
+            ("hearth service", "hearth run"),
             ("hearth cluster duties", "hearth validator duties"),
         ] {
             let message = message(line);
             assert_eq!(message.lines().nth(1).map(str::trim), Some(first), "{message}");
+        }
+    }
+
+    #[test]
+    fn option_of_a_subcommand_is_not_called_unknown() {
+        for (line, is_explained) in [
+            ("hearth backup --data-dir DIR", true),
+            ("hearth --data-dir=DIR status", true),
+            ("hearth backup --colour", false),
+            ("hearth version --data-dir DIR", false),
+        ] {
+            let arguments = Vec::from_iter(line.split(' ').map(OsString::from));
+            let mut tree = crate::commands::tree();
+            let error = tree.try_get_matches_from_mut(&arguments).unwrap_err();
+            let message = option_before_command(&error, &tree, &arguments);
+            assert_eq!(message.is_some(), is_explained, "{line}");
         }
     }
 

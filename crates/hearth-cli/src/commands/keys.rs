@@ -70,6 +70,7 @@ enum Command {
     /// key share ever signs again, the validators can be slashed.
     Lost {
         /// The operator's number.
+        #[arg(value_parser = crate::given::operator_number)]
         operator: u8,
         /// Don't ask for confirmation.
         #[arg(long)]

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use clap::Args;
 
 use super::key_change::{self, Change, Options};
+use crate::given::operator_number;
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, run_node_command};
 
@@ -24,7 +25,7 @@ pub(crate) struct ChangeArguments {
 #[derive(Args)]
 pub(crate) struct RemoveArguments {
     /// Numbers of the operators to remove, as shown by: hearth status
-    #[arg(required = true)]
+    #[arg(required = true, value_parser = operator_number)]
     operators: Vec<u8>,
     #[command(flatten)]
     change: ChangeArguments,
@@ -34,6 +35,7 @@ pub(crate) struct RemoveArguments {
 #[derive(Args)]
 pub(crate) struct ReplaceArguments {
     /// Number of the operator to replace, as shown by: hearth status
+    #[arg(value_parser = operator_number)]
     operator: u8,
     #[command(flatten)]
     change: ChangeArguments,

@@ -19,6 +19,7 @@ use crate::prompt::ask_to_confirm;
 #[derive(Args)]
 pub(crate) struct Arguments {
     /// The seat's number.
+    #[arg(value_parser = crate::given::operator_number)]
     seat: u8,
     /// Don't ask before removing someone from the seat, or discarding the keys from an earlier SSV
     /// ceremony.

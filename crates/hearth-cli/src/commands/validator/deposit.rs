@@ -89,6 +89,7 @@ enum ClusterCommand {
     /// as Charon.
     Confirm {
         /// The operator's number.
+        #[arg(value_parser = crate::given::operator_number)]
         operator: u8,
         /// Record instead that this operator has told you they have a tested backup.
         #[arg(long)]
