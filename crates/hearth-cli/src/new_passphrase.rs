@@ -19,7 +19,8 @@ pub(crate) fn choose(
     if is_from_file {
         let passphrase = read(&question)?;
         // One that's too short is refused when the backup is written.
-        if weakness(passphrase.reveal()) == Some(Weakness::Guessable) {
+        let is_long_enough = passphrase.reveal().trim().chars().count() >= MIN_PASSPHRASE_CHARS;
+        if is_long_enough && weakness(passphrase.reveal()).is_some() {
             output::warnings(&[format!(
                 "This {noun} is too easy to guess, so anyone who gets the backup could open it. \
                  Replace the backup with one whose {noun} has four or five random words."

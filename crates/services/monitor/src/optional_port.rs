@@ -17,30 +17,45 @@ const BIND_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 pub struct OptionalPort {
     alert: PortAlert,
     attempt: io::Result<TcpListener>,
+    is_needed: bool,
 }
 
 impl OptionalPort {
     /// Makes the first attempt. `feature` names what the port is for, such as "metrics".
-    pub async fn bind(feature: &'static str, address: SocketAddr, events: StatusSender) -> Self {
-        let attempt = TcpListener::bind(address).await;
+    ///
+    /// A port that `is_needed` for duties is never opened, even while its owner isn't using it.
+    pub async fn bind(
+        feature: &'static str,
+        address: SocketAddr,
+        is_needed: bool,
+        events: StatusSender,
+    ) -> Self {
+        let attempt = open(address, is_needed).await;
         if let Err(error) = &attempt {
             tracing::warn!(feature, %address, %error, "cannot open a port, duties continue");
         }
-        Self { alert: PortAlert { feature, address, events }, attempt }
+        Self { alert: PortAlert { feature, address, events }, attempt, is_needed }
     }
 
     /// Waits until the port is open. The alert lasts until then, or until the future is dropped.
     pub async fn opened(self) -> TcpListener {
-        let Self { alert, mut attempt } = self;
+        let Self { alert, mut attempt, is_needed } = self;
         loop {
             match attempt {
                 Ok(listener) => return listener,
                 Err(error) => alert.raise(&error),
             }
             sleep(BIND_RETRY_INTERVAL).await;
-            attempt = TcpListener::bind(alert.address).await;
+            attempt = open(alert.address, is_needed).await;
         }
     }
+}
+
+async fn open(address: SocketAddr, is_needed: bool) -> io::Result<TcpListener> {
+    if is_needed {
+        return Err(io::Error::other("another setting uses this port for duties"));
+    }
+    TcpListener::bind(address).await
 }
 
 /// Reports a port that can't be opened. Dropping it ends the alert.
@@ -77,7 +92,7 @@ mod tests {
         let address = SocketAddr::from(([127, 0, 0, 1], hearth_p2p::free_ports(1).unwrap()[0]));
         let taken = TcpListener::bind(address).await.unwrap();
         let (events, mut received) = StatusSender::new();
-        let port = OptionalPort::bind("metrics", address, events).await;
+        let port = OptionalPort::bind("metrics", address, false, events).await;
 
         let owner = async {
             let Some(StatusEvent::OptionalFeature("metrics", Some(failure))) =

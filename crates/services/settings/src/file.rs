@@ -151,15 +151,34 @@ pub(crate) fn write(folder: &Path, text: &str) -> Result<(), UiError> {
     let text = if text.is_empty() { "\n" } else { text };
 
     // Replacing a symlink would silently detach the node from the file that its owner maintains.
-    let mut path = folder.join(FILE_NAME);
+    let path = folder.join(FILE_NAME);
     if path.is_symlink() {
-        path = path.canonicalize().map_err(|error| UiError {
+        let target = path.canonicalize().map_err(|error| UiError {
             remedy: text!("settings.brokenLink"),
             ..unwritable(&path, &error)
         })?;
+        return replace_target(&target, text).map_err(|error| unwritable(&target, &error));
     }
     // Private, because addresses may contain passwords.
     replace_private(&path, text.as_bytes()).map_err(|error| unwritable(&path, &error))
+}
+
+/// Replaces the file that a symlink points to. It isn't Hearth's own, so it keeps its owner and its
+/// permissions.
+fn replace_target(target: &Path, text: &str) -> std::io::Result<()> {
+    let before = std::fs::metadata(target)?;
+    if !before.is_file() {
+        return Err(std::io::Error::other("it isn't a regular file"));
+    }
+
+    replace_private(target, text.as_bytes())?;
+    std::fs::set_permissions(target, before.permissions())?;
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, chown};
+        chown(target, Some(before.uid()), Some(before.gid()))?;
+    }
+    Ok(())
 }
 
 fn unwritable(path: &Path, error: &std::io::Error) -> UiError {
@@ -517,7 +536,10 @@ mod tests {
 
         std::fs::create_dir(folder.path().join("dotfiles")).unwrap();
         std::fs::write(&target, "quic = false\n").unwrap();
+        let shared: std::fs::Permissions = std::os::unix::fs::PermissionsExt::from_mode(0o100_640);
+        std::fs::set_permissions(&target, shared.clone()).unwrap();
         change(folder.path(), &request(&["http://a:1"])).unwrap();
+        assert_eq!(target.metadata().unwrap().permissions(), shared);
         assert!(link.is_symlink());
         let text = std::fs::read_to_string(&target).unwrap();
         assert_eq!(text, "quic = false\nbeacon-nodes = [\"http://a:1\"]\n");

@@ -268,7 +268,10 @@ impl SettingsHandle {
 
         if state.in_effect.wait_for_cluster {
             apply(&mut state.in_effect, &later, file);
-            self.0.changed.notify_waiters();
+            // A notification makes the node open its clusters again.
+            if at_once.is_empty() || !later.is_empty() {
+                self.0.changed.notify_waiters();
+            }
             return;
         }
 

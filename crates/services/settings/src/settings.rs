@@ -1,6 +1,7 @@
 //! Settings of a node: `settings.toml` in the data directory, overridden by the command line.
 
 mod malformed;
+mod ports;
 mod practice;
 mod proposals;
 mod size;

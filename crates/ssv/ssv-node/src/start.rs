@@ -229,7 +229,10 @@ impl OpenOperator {
         let runner_monitor = TaskMonitor::default();
         let mut ceremonies = None;
         if let Some(address) = settings.ssv.ceremonies {
-            let port = OptionalPort::bind("key ceremonies", address, status.node().clone()).await;
+            let is_needed = settings.needs_address(address, true);
+            let port =
+                OptionalPort::bind("key ceremonies", address, is_needed, status.node().clone())
+                    .await;
             let is_open = CancellationToken::new();
             map_ceremony_port(&settings, address.port(), is_open.clone(), &mut tasks);
 

@@ -109,6 +109,11 @@ impl Attempts<'_> {
             std::iter::once(&self.obol).chain(&self.other_protocols).cloned().collect();
         let mut failed = FailedClusters::new(node.events().clone());
 
+        // A setting that was changed without a restart may be wrong. The node then has to stay up,
+        // so that the owner can correct it.
+        let mut stays_without_cluster = self.stays_without_cluster;
+        let mut first_change = settings_handle.changed().boxed().fuse();
+
         let mut attempts = 0_u32;
         loop {
             let ChangeOutcome { replaced_folder, needs_retry } =
@@ -118,6 +123,7 @@ impl Attempts<'_> {
             // Until a beacon node responds, nothing is signed, so changes to the settings take
             // effect immediately.
             settings_handle.set_waiting(true);
+            stays_without_cluster |= (&mut first_change).now_or_never().is_some();
             if waits_for_setup && !needs_retry {
                 wait_for_cluster(list, importer, node, &stop).await?;
             }
@@ -147,7 +153,7 @@ impl Attempts<'_> {
                 home: folder,
                 settings: settings_handle.in_effect(),
                 node,
-                stays_without_cluster: self.stays_without_cluster,
+                stays_without_cluster,
                 retry_delay: self.retry_delay,
                 owner_changes: OwnerChanges { cluster_added: arrived, importer, kinds: &kinds },
                 failed: &mut failed,
@@ -165,9 +171,7 @@ impl Attempts<'_> {
                     wait_for_power(clusters, node, &node.base.lifetime, &stop).await;
                     continue;
                 }
-                Err(error)
-                    if self.stays_without_cluster && !matches!(error, RunError::Broken(_)) =>
-                {
+                Err(error) if stays_without_cluster && !matches!(error, RunError::Broken(_)) => {
                     attempts = attempts.saturating_add(1);
                     tracing::warn!(
                         %error,

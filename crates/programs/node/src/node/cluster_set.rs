@@ -260,7 +260,9 @@ impl ClusterSet<'_> {
         // Serve metrics before connecting, so that a health check doesn't kill a node that is still
         // waiting for its beacon nodes.
         if let Some(address) = self.settings.metrics {
-            let port = OptionalPort::bind("metrics", address, events.clone()).await;
+            let is_ssv_operator = self.home.path().join(hearth_home::folder::OPERATOR).exists();
+            let is_needed = self.settings.needs_address(address, is_ssv_operator);
+            let port = OptionalPort::bind("metrics", address, is_needed, events.clone()).await;
             let monitor = &node.base.task_monitor;
             registered.serve(address, port.opened(), node.publisher(), monitor, serving);
         }
