@@ -87,7 +87,9 @@ fn execution_problem(now_ms: u64, view: &NodeView) -> Option<(Severity, u64, Str
         let severity = if is_confirmed { urgency(now_ms, from_ms) } else { Severity::Warning };
         return Some((severity, from_ms, reason));
     }
-    if readiness.is_ready() || readiness.newest_fork_ms <= now_ms {
+    // A fork that a new chain has from genesis is no upgrade, even before the chain has started.
+    let genesis_ms = view.network.as_ref().map_or(0, |network| network.genesis_ms);
+    if readiness.is_ready() || readiness.newest_fork_ms <= now_ms.max(genesis_ms) {
         return None;
     }
 

@@ -202,6 +202,20 @@ fn outdated_execution_client_is_urgent_and_an_unchecked_one_is_only_a_notice() {
 }
 
 #[test]
+fn chain_that_is_about_to_start_has_no_upgrade_to_check() {
+    let mut view = view(&[SOON], &[]);
+    view.node.execution_readiness =
+        Some(ExecutionReadiness { newest_fork_ms: SOON, ..ExecutionReadiness::default() });
+    for (genesis_ms, expected) in [(SOON, None), (OLD, Some(Info))] {
+        let network = serde_json::json!({
+            "name": "devnet", "test": true, "genesis_ms": genesis_ms, "slot_ms": 1, "slots_per_epoch": 1,
+        });
+        view.network = Some(serde_json::from_value(network).unwrap());
+        assert_eq!(severities(NOW, &view)[0], expected);
+    }
+}
+
+#[test]
 fn fork_that_only_a_fallback_has_is_no_critical_problem_of_the_execution_client() {
     for (own, expected) in [([OLD, SOON], Warning), ([SOON, OLD], Critical)] {
         let mut view = view(&own, &[]);
