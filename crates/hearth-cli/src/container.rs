@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use hearth_home::Installation;
+use hearth_home::folder::{CLUSTERS, OPERATOR, parent_data_directory};
 use hearth_monitor::lifetime::{StopReason, stop_reason};
 use hearth_text::text;
 
@@ -39,6 +40,44 @@ pub(crate) fn is_detected() -> bool {
 pub(crate) fn has_keeper(folder: &Path) -> bool {
     File::open(request_path(folder))
         .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+/// Puts a changed cluster in place of the data directory, because a container always starts the same
+/// directory.
+pub(crate) struct Swap {
+    folder: PathBuf,
+    /// Where the old key shares are afterwards.
+    pub(crate) archive: PathBuf,
+}
+
+impl Swap {
+    /// Returns `None` if `folder` is one of a node's clusters, and not its data directory.
+    pub(crate) fn new(folder: &Path, new_lock_hash: &str) -> Option<Self> {
+        if parent_data_directory(folder).is_some() {
+            return None;
+        }
+        let folder = absolute(folder);
+        let mut archive = folder.clone().into_os_string();
+        archive.push(format!("-replaced-by-{new_lock_hash:.10}"));
+        Some(Self { folder, archive: archive.into() })
+    }
+
+    /// The command for the swap. It brings along the node's other clusters and its SSV operator.
+    pub(crate) fn steps(&self, new: &Path) -> String {
+        let [folder, archive, new] = [&*self.folder, &*self.archive, new].map(output::argument);
+        let mut commands =
+            vec![format!("mv -T {folder} {archive}"), format!("mv -T {new} {folder}")];
+        let others = [(CLUSTERS, ""), (OPERATOR, ""), ("ssv-registry.sqlite", "*")];
+        for (name, rest) in others.iter().filter(|(name, _)| self.folder.join(name).exists()) {
+            commands.push(format!("mv {archive}/{name}{rest} {folder}"));
+        }
+        commands.push(format!("hearth run --data-dir {folder}"));
+        format!(
+            "Put the new cluster in place of the old one, and start the node. Run this in a shell in \
+             the container, and then set up your notification channels again:\n  {}",
+            commands.join(" && ")
+        )
+    }
 }
 
 /// This process's role as the keeper of a node.
@@ -137,4 +176,24 @@ fn request_path(folder: &Path) -> PathBuf {
     let mut hasher = DefaultHasher::new();
     (std::fs::read_link("/proc/self/ns/pid").ok(), absolute(folder)).hash(&mut hasher);
     state_folder().join(format!("container-{:016x}.lock", hasher.finish()))
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn swap_keeps_the_old_key_shares_apart_and_brings_the_other_clusters_along() {
+        let volume = tempfile::tempdir().unwrap();
+        let folder = volume.path().join("hearth");
+        std::fs::create_dir_all(folder.join(CLUSTERS)).unwrap();
+
+        let swap = Swap::new(&folder, "0x0123456789abcdef").unwrap();
+        assert_eq!(swap.archive, volume.path().join("hearth-replaced-by-0x01234567"));
+        let steps = swap.steps(&volume.path().join("new"));
+        let steps = steps.replace(&format!("{}/", volume.path().display()), "");
+        let expected = "mv -T hearth hearth-replaced-by-0x01234567 && mv -T new hearth && \
+            mv hearth-replaced-by-0x01234567/clusters hearth && hearth run --data-dir hearth";
+        assert!(steps.ends_with(expected), "{steps}");
+    }
 }

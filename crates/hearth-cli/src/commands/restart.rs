@@ -104,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             for failed in &view.left_out {
                 output::stderr_line(left_out_line(failed));
             }
-            if view.node.state != NodeState::Running || view.has_failed_cluster() {
+            if view.node.state != NodeState::Running || !view.left_out.is_empty() {
                 code = ExitCode::from(NOT_SIGNING);
             } else if !arguments.node.json {
                 output::line("The node is running again.");
@@ -188,7 +188,7 @@ async fn next_run(
 /// `waiting` is the number of consecutive replies in which the node was waiting for a beacon node.
 fn is_over(view: &NodeView, waiting: u32) -> bool {
     view.node.state == NodeState::Running
-        || view.has_failed_cluster()
+        || !view.left_out.is_empty()
         || (waiting >= WAITING_ANSWERS && view.beacons.is_empty())
 }
 
@@ -260,12 +260,7 @@ mod tests {
 
     #[test]
     fn command_does_not_wait_once_a_cluster_has_failed_to_load() {
-        let failed = FailedCluster {
-            folder: "f".into(),
-            reason: "r".into(),
-            cluster: None,
-            departed: false,
-        };
+        let failed = FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None };
         assert!(is_over(&NodeView { left_out: vec![failed], ..NodeView::default() }, 0));
     }
 

@@ -135,7 +135,7 @@ fn explain_move(node: &KnownNode, target: &Path, has_service: bool) -> String {
     // Elsewhere, the service would recreate its directory in the middle of the move.
     if System::THIS != System::Linux {
         return format!(
-            "To move it there, turn off “Always on”, quit the app and stop both nodes. Then rename \
+            "To move it there, turn off “Always on”, quit the app, and stop both nodes and any clients that they run. Then rename \
              {to}, and move {from} into its place. Don't copy it. {caution}"
         );
     }
@@ -168,9 +168,13 @@ fn explain_move(node: &KnownNode, target: &Path, has_service: bool) -> String {
     steps.push(format!("mv -T {from} {to}"));
 
     let enable = if has_service { Service::Off.enable_command() } else { None };
-    if !is_retired {
-        steps.push(enable.unwrap_or_else(|| start_command(target)));
-        steps.extend(has_clients.then(|| format!("hearth clients start --data-dir {to}")));
+    let start = enable.unwrap_or_else(|| start_command(target));
+    steps.extend(has_clients.then(|| format!("hearth clients start --data-dir {to}")));
+    if is_retired {
+        steps.push("# Only if no other node has its key shares:".to_owned());
+        steps.push(format!("# {start}"));
+    } else {
+        steps.push(start);
     }
 
     format!(
@@ -250,6 +254,7 @@ mod tests {
 
         hearth_monitor::lifetime::record_export(&node.directory);
         let text = explain_move(&node, &home.path().join("service"), true);
-        assert!(text.contains("leave it stopped") && !text.contains("enable --now"), "{text}");
+        let starts = |line: &str| line.contains("enable --now") && !line.trim().starts_with('#');
+        assert!(text.contains("leave it stopped") && !text.lines().any(starts), "{text}");
     }
 }

@@ -31,8 +31,6 @@ pub(crate) struct FailedClusters {
     failed_in_attempt: BTreeSet<PathBuf>,
     /// The failed clusters whose files are fine, so that they can still be backed up.
     intact: BTreeMap<PathBuf, ClusterId>,
-    /// The clusters that this operator has left in an agreed change.
-    departed: BTreeSet<PathBuf>,
 }
 
 impl FailedClusters {
@@ -42,7 +40,6 @@ impl FailedClusters {
             reasons: BTreeMap::new(),
             failed_in_attempt: BTreeSet::new(),
             intact: BTreeMap::new(),
-            departed: BTreeSet::new(),
         }
     }
 
@@ -63,18 +60,11 @@ impl FailedClusters {
         self.publish();
     }
 
-    /// Like [`Self::add`], for a cluster that this operator has left.
-    pub(crate) fn add_departed(&mut self, path: &Path, reason: String) {
-        self.departed.insert(path.to_owned());
-        self.add(path, reason);
-    }
-
     /// Ends the current attempt. Clears the clusters that didn't fail again, because they're either
     /// running or gone.
     pub(crate) fn finish_attempt(&mut self) {
         let failed_in_attempt = std::mem::take(&mut self.failed_in_attempt);
         self.reasons.retain(|path, _| failed_in_attempt.contains(path));
-        self.departed.retain(|path| failed_in_attempt.contains(path));
         self.publish();
     }
 
@@ -94,7 +84,6 @@ impl FailedClusters {
             folder: folder_name(path),
             reason: reason.clone(),
             cluster: self.intact.get(path).copied(),
-            departed: self.departed.contains(path),
         };
         self.events.send(StatusEvent::LeftOut(self.reasons.iter().map(entry).collect()));
     }

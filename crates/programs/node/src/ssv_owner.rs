@@ -65,12 +65,8 @@ mod tests {
     #[test]
     fn failure_of_a_cluster_is_not_that_of_the_operator() {
         for (folder, expected) in [("ssv-operator", Some("port taken")), ("family", None)] {
-            let failed = FailedCluster {
-                folder: folder.into(),
-                reason: "port taken".into(),
-                cluster: None,
-                departed: false,
-            };
+            let failed =
+                FailedCluster { folder: folder.into(), reason: "port taken".into(), cluster: None };
             let view = NodeView { left_out: vec![failed], ..NodeView::default() };
             let home = SsvOwnerHost(Publisher::new(hearth_status::judge(view))).home();
             assert_eq!(home.operator_failure.as_deref(), expected);

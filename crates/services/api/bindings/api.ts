@@ -1033,7 +1033,7 @@ export type ClientsView = {
   folder: string,
   /** Address of the beacon API. */
   beacon_node: string,
-  /** Address of the execution client's JSON-RPC API. */
+  /** Address of the execution client's JSON-RPC API, while that client is running. */
   execution_client?: string,
   /** Free space on that disk. */
   free_gib: number | null,
@@ -1879,14 +1879,6 @@ export type Effectiveness = {
 
 export type ErrorCode = "not_running" | "not_trusted" | "node_too_old" | "program_too_old" | "connection_lost" | "timed_out" | "unknown_command" | "bad_request" | "value_refused" | "not_allowed" | "busy" | "too_much" | "not_ready" | "unreadable" | "unwritable" | "file_refused" | "not_delivered" | "internal";
 
-export type ExecutionClientState = { "kind": "responds", chain_id: number, } | { "kind": "port_closed", port: number, } | { "kind": "unusable",
-  /** The cause, as a sentence without its full stop. */
-  reason: string, };
-
-export type ExecutionClientView = {
-  /** The client's address, without credentials. */
-  url: string, state: ExecutionClientState, };
-
 export type ExecutionReadiness = {
   /** The start of the beacon nodes' newest fork at the time of the check. */
   newest_fork_ms: number,
@@ -1898,6 +1890,13 @@ export type ExecutionReadiness = {
   outdated: Array<string>,
   /** Clients that gave no conclusive response, or that are on another network. */
   unknown: Array<string>, };
+export type ExecutionClientState = { "kind": "responds", chain_id: number, } | { "kind": "port_closed", port: number, } | { "kind": "unusable",
+  /** The cause, as a sentence without its full stop. */
+  reason: string, };
+
+export type ExecutionClientView = {
+  /** The client's address, without credentials. */
+  url: string, state: ExecutionClientState, };
 
 export type ExitDetail = {
   /** Numbers of the operators that have signed the exit. */
@@ -1964,9 +1963,7 @@ export type FailedCluster = {
   reason: string,
   /** The cluster's lock hash, if the cluster can still be backed up. That's the case if its only
  * problem is that it's on a different network than the beacon nodes. */
-  cluster: string | null,
-  /** Whether this operator has left the cluster in an agreed change, so that it isn't meant to run. */
-  departed?: boolean, };
+  cluster: string | null, };
 
 export type FailureEffect = "continues" | "stops" | "wrong_chain";
 
@@ -2644,9 +2641,8 @@ export type NodeCondition = {
   unseen: Array<number> | null,
   /** Whether the node's owner has tested a backup. `None` if the node doesn't report this. */
   backup_tested: boolean | null,
-  /** The start time of the newest fork that any of the node's beacon nodes has scheduled, or of
- * the fork before the one that its execution client lacks. `None` if the node doesn't report
- * this. */
+  /** The start time of the newest fork that any of the node's beacon nodes has scheduled. `None`
+ * if the node doesn't report this. */
   newest_fork_ms?: number, };
 
 export type NodeFact = "consensus_client" | "execution_client" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
@@ -3015,8 +3011,6 @@ export type OperatorStatus = {
   /** The start of the newest fork on the operator's beacon nodes, if it reports that its execution
  * client is outdated. Its condition then names an earlier fork, which both clients have. */
   beacon_only_fork_ms?: number,
-  /** Whether the operator reports that its execution client has its beacon nodes' forks. */
-  execution_ready?: boolean,
   /** When the operator last signed two conflicting messages for one duty. */
   contradicted_ms: number | null,
   /** The clients and infrastructure that the operator's node depends on, as far as they are

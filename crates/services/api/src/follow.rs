@@ -237,7 +237,6 @@ mod tests {
                             folder: "f".into(),
                             reason: seq.to_string(),
                             cluster: None,
-                            departed: false,
                         })
                         .into_iter()
                         .collect(),

@@ -257,10 +257,6 @@ pub struct FailedCluster {
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
-    /// Whether this operator has left the cluster in an agreed change, so that it isn't meant to run.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    #[cfg_attr(test, ts(as = "Option<bool>", optional))]
-    pub departed: bool,
 }
 
 /// Cluster of the node.
@@ -791,11 +787,6 @@ impl NodeView {
     /// scheduled.
     pub fn newest_fork_ms(&self) -> Option<u64> {
         self.beacons.iter().flat_map(|beacon| &beacon.forks_ms).copied().max()
-    }
-
-    /// Whether a cluster that should be running didn't load.
-    pub fn has_failed_cluster(&self) -> bool {
-        self.left_out.iter().any(|cluster| !cluster.departed)
     }
 
     /// The latest check of the execution clients, unless the newest fork has changed since then.

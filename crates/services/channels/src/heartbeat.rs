@@ -183,7 +183,6 @@ mod tests {
                         folder: "office".into(),
                         reason: String::new(),
                         cluster: None,
-                        departed: false,
                     })
                 }),
                 Some("the cluster in office isn't running"),

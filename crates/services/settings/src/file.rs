@@ -176,7 +176,8 @@ fn replace_target(target: &Path, text: &str) -> std::io::Result<()> {
     #[cfg(unix)]
     {
         use std::os::unix::fs::{MetadataExt, chown};
-        chown(target, Some(before.uid()), Some(before.gid()))?;
+        // Only root can give a file away, and the change is saved either way.
+        let _kept_if_allowed = chown(target, Some(before.uid()), Some(before.gid()));
     }
     Ok(())
 }

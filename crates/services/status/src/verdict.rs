@@ -38,7 +38,7 @@ impl NodeVerdict {
 /// Returns the worst verdict of the owner's clusters and SSV operator. Customers' committees don't
 /// count, because any account can create one.
 pub fn node_verdict(view: &NodeView) -> NodeVerdict {
-    if view.node.state != NodeState::Running || view.has_failed_cluster() {
+    if view.node.state != NodeState::Running || !view.left_out.is_empty() {
         return NodeVerdict::Failing;
     }
     let clusters = view.without_customers().map(|cluster| cluster_verdict(view, cluster));
@@ -77,10 +77,10 @@ fn cluster_verdict(view: &NodeView, cluster: &ClusterView) -> NodeVerdict {
     }
 }
 
-/// Whether the others are signing without this node, although it knows of no reason.
+/// Whether the others are signing without this node, because its beacon nodes follow another branch.
 fn is_left_behind(cluster: &ClusterView) -> bool {
-    let own = cluster.seats.iter().find(|seat| seat.me);
-    own.is_some_and(|seat| seat.state == OperatorState::NotSigning && seat.self_report.is_none())
+    cluster.other_chain > 0
+        && cluster.seats.iter().any(|seat| seat.me && seat.state == OperatorState::NotSigning)
 }
 
 /// Whether the cluster is still missing attestations. The alert rules out misses in a planned wait,
@@ -210,12 +210,12 @@ mod tests {
     }
 
     fn left_out(view: &mut NodeView) {
-        view.left_out = vec![FailedCluster {
-            folder: "f".into(),
-            reason: "r".into(),
-            cluster: None,
-            departed: false,
-        }];
+        view.left_out =
+            vec![FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None }];
+    }
+
+    fn skipped(view: &mut NodeView) {
+        view.clusters[0].seats[0].state = OperatorState::NotSigning;
     }
 
     fn misses(view: &mut NodeView) {
@@ -256,12 +256,8 @@ mod tests {
             ("every duty fails", &[misses, miss_alert], Failing),
             ("a block was lost", &[miss_alert], Ready),
             ("a wait has just ended", &[misses], Ready),
-            (
-                "on another branch",
-                &[|view| view.clusters[0].seats[0].state = OperatorState::NotSigning],
-                Failing,
-            ),
-            ("has left one of two", &[left_out, |view| view.left_out[0].departed = true], Ready),
+            ("on another branch", &[skipped, |view| view.clusters[0].other_chain = 2], Failing),
+            ("sat out the duties of new validators", &[skipped], Ready),
             ("no cluster", &[no_cluster], Waiting),
             ("pending deposit", &[queued], Ready),
             ("pending deposit, operators offline", &[queued, two_offline], Waiting),

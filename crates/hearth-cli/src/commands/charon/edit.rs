@@ -32,7 +32,7 @@ use super::ceremony_options::{CeremonyArguments, UNREACHABLE, find_way, time_lim
 use super::ceremony_progress;
 use super::ceremony_progress::{ProgressPrinter, Steps};
 use super::transfer::confirm;
-use crate::container;
+use crate::container::{self, Swap};
 use crate::data_folder::{cluster_folder, data_folder};
 use crate::given::path;
 use crate::installation::installation;
@@ -330,6 +330,8 @@ fn add_next_step(error: CeremonyError) -> anyhow::Error {
 }
 
 fn print_result(plan: &ChangePlan, result: &DkgResult, old: &Path, new: &Path) {
+    let swap = container::is_detected().then(|| Swap::new(old, &result.lock_hash.to_string()));
+    let swap = swap.flatten();
     output::line(format!(
         "\nThe cluster has been changed. You are operator {}, and the new lock hash is {}.\n\n\
          Cluster words\n{}\n\nThe new cluster is in {}. Keep using the old one until every operator has the \
@@ -341,11 +343,11 @@ fn print_result(plan: &ChangePlan, result: &DkgResult, old: &Path, new: &Path) {
         result.lock_hash,
         output::words(&cluster_words(&result.lock_hash)),
         new.display(),
-        how_to_start(old, new),
-        how_to_back_up(old, new),
+        swap.as_ref().map_or_else(|| how_to_start(old, new), |swap| swap.steps(new)),
+        how_to_back_up(old, if swap.is_some() { old } else { new }),
     ));
 
-    let old = old.display();
+    let old = swap.as_ref().map_or(old, |swap| &swap.archive).display();
     let hex = |key: &[u8; 48]| key.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     // Any added validators come after those of the old cluster lock.
     let new = result.validators.iter().skip(plan.lock().validators().len());
@@ -380,15 +382,6 @@ fn retire(old: &Path) {
 /// directory, the new one has to take its place there.
 fn how_to_start(old: &Path, new: &Path) -> String {
     let Some(node) = parent_data_directory(old) else {
-        // A container always starts the same directory, so the new cluster has to move there.
-        if container::is_detected() {
-            let [old, new] = [old, new].map(output::argument);
-            return format!(
-                "Put the new cluster in place of the old one, and start the node. Run this in the \
-                 container:\n  mv -T {old} {old}-$(date +%s) && mv -T {new} {old} && hearth run \
-                 --data-dir {old}"
-            );
-        }
         return format!("Start the new node: hearth run --data-dir {}", output::argument(new));
     };
     format!(
@@ -405,7 +398,6 @@ fn how_to_start(old: &Path, new: &Path) -> String {
 fn how_to_back_up(old: &Path, new: &Path) -> String {
     let folder = match (parent_data_directory(old), new.file_name()) {
         (Some(node), Some(name)) => node.join(CLUSTERS).join(name),
-        (None, _) if container::is_detected() => old.to_owned(),
         _ => new.to_owned(),
     };
     format!("hearth backup create FILE --data-dir {}", output::argument(&folder))

@@ -89,7 +89,7 @@ impl Attempts<'_> {
 
         if !needs_retry {
             for folder in &left {
-                failed.add_departed(folder, ObolError::Replaced(folder.clone()).to_string());
+                failed.add(folder, ObolError::Replaced(folder.clone()).to_string());
             }
         }
         ChangeOutcome { replaced_folder: left.into_iter().next(), needs_retry }

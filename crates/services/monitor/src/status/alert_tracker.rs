@@ -349,12 +349,8 @@ mod tests {
     fn critical_alert_comes_first_and_cannot_be_muted() {
         let mut tracker = AlertTracker::default();
         let mut view = low_disk(1_000);
-        view.left_out = vec![FailedCluster {
-            folder: "f".into(),
-            reason: "r".into(),
-            cluster: None,
-            departed: false,
-        }];
+        view.left_out =
+            vec![FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None }];
         view.telling.muted = vec!["disk_low".into(), "left_out".into()];
         tracker.update(1_000, &mut view);
         let alerts = tracker.current();

@@ -146,12 +146,8 @@ mod tests {
 
     /// A node that has a cluster.
     fn view(incidents: NodeIncidents) -> NodeView {
-        let left_out = vec![FailedCluster {
-            folder: "f".into(),
-            reason: "r".into(),
-            cluster: None,
-            departed: false,
-        }];
+        let left_out =
+            vec![FailedCluster { folder: "f".into(), reason: "r".into(), cluster: None }];
         let mut view = NodeView { left_out, ..NodeView::default() };
         view.node.incidents = incidents;
         view

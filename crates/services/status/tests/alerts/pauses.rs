@@ -57,7 +57,6 @@ fn cluster_that_does_not_run_has_an_alert() {
         folder: "family".into(),
         reason: "its lock is damaged".into(),
         cluster: None,
-        departed: false,
     }];
     owner.pass_slot(0, false);
     let alerts = owner.engine.current();

@@ -96,7 +96,6 @@ fn alert_ends_after_a_restart_without_its_subject() {
                     folder: "family".into(),
                     reason: "its lock is damaged".into(),
                     cluster: None,
-                    departed: false,
                 }];
             },
             false,
