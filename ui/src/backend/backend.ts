@@ -4,6 +4,7 @@
 
 import type { Commands, RehearsalCommand, RehearsalState, Transaction, UiError, ViewEvent, WalletResult } from "$api";
 
+import type { NodesShell } from "./nodes";
 import type { ServerShell } from "./server";
 import type { SharedStakeShell } from "./shared-stake";
 
@@ -60,6 +61,7 @@ export type SystemSettings = "clock" | "memory" | "power" | "sleep" | "storage";
 
 /** The features that the desktop app provides itself, rather than the node. */
 export interface AppShell {
+  readonly nodes: NodesShell;
   readonly server: ServerShell;
   readonly shared: SharedStakeShell;
   info(): Promise<AppInfo>;

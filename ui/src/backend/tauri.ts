@@ -24,6 +24,7 @@ import type {
 } from "./backend";
 import { Failure } from "./backend";
 import { asUiError } from "./errors";
+import type { ListedNode, NodesShell } from "./nodes";
 import type { Download, Phase, ServerOrder, ServerShell } from "./server";
 import type { AppPlan, PlanConfirmation, SharedStakeShell } from "./shared-stake";
 
@@ -53,6 +54,8 @@ type AppCommands = {
   app_confirm_plan: { request: PlanConfirmation; reply: AppPlan };
   app_cancel_signing: { request: Record<symbol, never>; reply: unknown };
   app_save_transaction: { request: { transaction: Transaction; form: "safe" | "plain" }; reply: string | null };
+  app_nodes: { request: Record<symbol, never>; reply: unknown };
+  app_show_node: { request: { id: number; to: string | null }; reply: unknown };
   app_server: { request: ServerOrder | { action: "show" }; reply: unknown };
   app_save_copy: { request: { path: string; folder: boolean }; reply: string | null };
   app_server_zone: { request: Record<symbol, never>; reply: number };
@@ -121,6 +124,23 @@ const server: ServerShell = {
   discard: (download) => app("app_discard_download", download),
 };
 
+const nodes: NodesShell = {
+  follow(onList) {
+    const listening = listen<ListedNode[]>("nodes", ({ payload }) => {
+      onList(payload);
+    });
+
+    // Request the list only once the listener is registered. If that fails, the next change brings it.
+    listening.then(() => app("app_nodes")).catch(() => null);
+    return () => {
+      void listening.then((stop) => {
+        stop();
+      });
+    };
+  },
+  show: (id, to) => app("app_show_node", { id, to }),
+};
+
 const shared: SharedStakeShell = {
   sign: (message) => app("app_sign_message", message),
   plan: (cluster) => app("app_shared_plan", { cluster }),
@@ -133,6 +153,7 @@ export class TauriBackend implements Backend {
 
   readonly app = {
     info,
+    nodes,
     server,
     shared,
     startNode: async () => {

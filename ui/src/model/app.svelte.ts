@@ -11,6 +11,7 @@ import { FormingModel } from "./forming.svelte";
 import { Frame } from "./frame.svelte";
 import { NodeModel } from "./node.svelte";
 import { NodePlace } from "./node-place.svelte";
+import { Nodes } from "./nodes.svelte";
 import { Preferences } from "./preferences.svelte";
 import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
@@ -24,6 +25,8 @@ import { tasksIn } from "./verdict/tasks";
 /** The state that all screens share. Components get it by calling `useApp()`. */
 export class App {
   readonly node: NodeModel;
+  /** All of the user's nodes, including the one that this page belongs to. */
+  readonly nodes: Nodes;
   readonly router: Router;
   readonly server: ServerModel;
   /** The user's choice of where the node runs: on this computer or on a server. */
@@ -81,6 +84,7 @@ export class App {
     this.server = new ServerModel(practice === null ? (backend.app?.server ?? null) : null, serverName);
     this.storage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
     this.node = new NodeModel(backend, clock, () => this.server.isAway);
+    this.nodes = new Nodes(this, practice === null ? (backend.app?.nodes ?? null) : null);
     this.router = new Router(window);
     this.preferences = new Preferences(this.storage);
     this.toasts = new Toasts(clock);
@@ -131,6 +135,7 @@ export class App {
               this.go(to);
             }),
           ]),
+      this.nodes.follow(),
       this.server.follow(),
       this.node.follow(),
       this.router.follow(),

@@ -35,6 +35,7 @@ import { difference } from "./difference";
 import { guided } from "./guide";
 import { history, withEarlierDays } from "./history";
 import { ACTS, type Act } from "./scenarios";
+import { fakeNodes } from "./nodes";
 import { fakeServer } from "./server";
 import { withOutage } from "./server-outage";
 import { FakeCharters, monthlyReport } from "./charter";
@@ -129,6 +130,7 @@ export class FakeBackend implements Backend {
           practice: this.world.practice,
           server: this.world.server,
         }),
+      nodes: fakeNodes(world),
       server: world.losesServer
         ? withOutage(fakeServer(world), clock, (state) => {
             this.act(state);

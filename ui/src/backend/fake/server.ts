@@ -52,15 +52,20 @@ export function restoreServer(world: World): void {
 
   const name = sessionStorage.getItem(SERVER_IN_USE);
   if (name === null) return;
-  // The app has stopped the local node, and the service on a new server is off.
   world.server = name === "" ? null : name;
-  world.connected = stage === "ready";
+  // The app has stopped the local node, and the service on a new server is off.
+  if (world.savedServers.length === 0) world.connected = stage === "ready";
 }
 
-/** Shows another node in a new page, which opens Home. */
-function switchTo(server: string): void {
+/** The servers in the fake app's list. */
+export function savedServers(world: World): string[] {
+  return [...new Set([...world.savedServers, ...(world.server === null ? [] : [world.server])])];
+}
+
+/** Shows another node in a new page, at the route `to`. The name of the local node is empty. */
+export function switchTo(server: string, to = "/"): void {
   sessionStorage.setItem(SERVER_IN_USE, server);
-  void window.reopenHearth?.(`${location.pathname}${location.search}#/`, true);
+  void window.reopenHearth?.(`${location.pathname}${location.search}#${to}`, true);
 }
 
 /** An unknown server that asks for a password, and has Hearth from the second login on. */

@@ -158,6 +158,8 @@ export class World {
   serverInstallCommand: string | null = null;
   practice: PracticeKind | null = null;
   server: string | null = null;
+  /** The servers that the app has saved when the scenario begins. */
+  savedServers: string[] = [];
   /** Whether that server becomes unreachable while the window is open. */
   losesServer = false;
   connectionStage: ConnectionStage | null = null;
