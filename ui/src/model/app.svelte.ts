@@ -12,6 +12,7 @@ import { Frame } from "./frame.svelte";
 import { NodeModel } from "./node.svelte";
 import { NodePlace } from "./node-place.svelte";
 import { Nodes } from "./nodes.svelte";
+import { OwnComputers } from "./own-computers.svelte";
 import { Preferences } from "./preferences.svelte";
 import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
@@ -35,6 +36,8 @@ export class App {
   readonly toasts: Toasts;
   /** The cluster that's being set up or changed, if any. */
   readonly newCluster: FormingModel;
+  /** Which seats are the user's own computers. */
+  readonly ownComputers: OwnComputers;
   /** The SSV committee that this node has planned or joined, if any. */
   readonly committee: CommitteeModel;
   readonly validators: Validators;
@@ -90,6 +93,7 @@ export class App {
     this.toasts = new Toasts(clock);
     this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
+    this.ownComputers = new OwnComputers(this);
     this.committee = new CommitteeModel(backend);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);

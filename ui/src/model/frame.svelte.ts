@@ -1,7 +1,7 @@
-import type { SeatKind } from "$api";
+import type { SeatTaker } from "./own-computers.svelte";
 
 /** One operator's seat in the plan or invitation that's on the screen. */
-export type PlannedSeat = { kind: SeatKind; name?: string };
+export type PlannedSeat = { kind: SeatTaker; name?: string };
 
 /**
  * The setup screens show the future cluster as a ring of seats. This holds the choices that the ring previews before

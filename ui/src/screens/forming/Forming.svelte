@@ -82,6 +82,10 @@
     void tick().then(focusScreen);
   });
 
+  $effect(() => {
+    if (forming?.formed && change === null) app.ownComputers.seats.markFormed(forming.plan, forming.formed.cluster);
+  });
+
   async function leave(): Promise<void> {
     const inCeremony = forming?.stage === "ceremony";
     const done = await model.act("leave_forming", { confirmed: true });

@@ -59,6 +59,10 @@
   const hasText = $derived(text.trim() !== "");
   const previewed = $derived(preview.answer.kind === "done" && hasText ? preview.answer.reply : null);
   const invite = $derived(sent.latest ?? previewed);
+  $effect(() => {
+    app.ownComputers.invite = invite;
+    return () => (app.ownComputers.invite = null);
+  });
   const readError = $derived(sent.error ?? preview.error);
 
   /** Only an invitation to a committee of SSV Network has them. */

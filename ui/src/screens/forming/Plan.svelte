@@ -21,7 +21,7 @@
   import Footer from "../setup/Footer.svelte";
   import { screenAfter } from "../setup/path";
   import Question from "../setup/Question.svelte";
-  import { seatsIn, USUAL_SEATS } from "../setup/seats";
+  import { OWN_OR_FRIEND, takersIn } from "../setup/seats";
   import Busy from "./Busy.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { needed, type PlanTerms } from "./plan";
@@ -88,7 +88,7 @@
 
   // Show the planned seats in the ring next to the form.
   app.frame.preview(() =>
-    (terms.seats ?? seatsIn(USUAL_SEATS.kinds, operators)).map((kind) => ({
+    (terms.seats ?? takersIn(app.ownComputers.kinds, operators, OWN_OR_FRIEND)).map((kind) => ({
       kind,
       name: kind === "me" ? own.seat.nickname : "",
     })),
@@ -176,6 +176,7 @@
     });
     // The next screen reads from this draft which seats are meant for Charon nodes.
     if (done) amendDraft(app, "lobby", { charon });
+    if (done && model.forming) app.ownComputers.seats.mark(model.forming.plan, app.ownComputers.planned);
     return done;
   }
 

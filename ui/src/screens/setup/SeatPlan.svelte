@@ -1,45 +1,33 @@
 <script lang="ts">
-  import { MAX_PRACTICE_OPERATORS } from "$api";
-
   import Button from "../../components/Button.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
-  import Segmented from "../../components/Segmented.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { amendDraft, keepDraft } from "../../model/draft.svelte";
+  import { amendDraft } from "../../model/draft.svelte";
   import { hasGloas } from "../../model/forks";
   import { Query } from "../../model/query.svelte";
   import Back from "./Back.svelte";
   import Question from "./Question.svelte";
-  import { kindsAt, seatsIn, SIZES, USUAL_SEATS } from "./seats";
+  import SeatChoice from "./SeatChoice.svelte";
+  import { seatsIn } from "./seats";
 
   /**
-   * The setup question that asks who takes each seat in the new cluster: the user, a friend, a professional SSV
-   * operator, or someone who runs Charon. From that, the node works out the protocol, the cost, and who must be
-   * trusted.
+   * The setup question that asks who takes each seat in the new cluster: one of the user's computers, a friend, a
+   * professional SSV operator, or someone who runs Charon. From that, the node works out the protocol, the cost, and
+   * who must be trusted.
    */
   const app = useApp();
-  const { node, router } = app;
+  const { node, router, ownComputers } = app;
   const query = new Query(app.backend, "plan_seats");
   const id = $props.id();
-  /** The kind of each seat, separated by commas so that it can be saved as a draft. */
-  let kinds = $state(USUAL_SEATS.kinds);
-  keepDraft(
-    app,
-    "seats",
-    () => ({ kinds }),
-    (draft) => ({ kinds } = draft),
-  );
 
   const isPractice = $derived(node.view?.node.practice === true);
   // The next page suggests the same default network.
   const network = $derived(node.view?.network?.name ?? "hoodi");
   /** Charon seats aren't offered in a practice run, or on a network with the Gloas fork. */
   const offersCharon = $derived(!isPractice && !hasGloas(network, node.view));
-  const seats = $derived(seatsIn(kinds).map((kind) => (kind === "charon" && !offersCharon ? "friend" : kind)));
-  app.frame.preview(() => seats.map((kind) => ({ kind })));
-  const sizes = $derived(SIZES.filter((size) => !isPractice || size <= MAX_PRACTICE_OPERATORS).map(String));
+  const seats = $derived(seatsIn(ownComputers.kinds));
   $effect(() => {
     if (node.connected) void query.ask({ seats });
   });
@@ -51,7 +39,6 @@
   });
 
   function goToPlan(): void {
-    amendDraft(app, "seats", { kinds: seats.join() });
     if (protocol === "ssv") {
       router.go({ name: "committee-plan" });
       return;
@@ -64,28 +51,7 @@
 
 <Question title={t("start.ask.who")} sentence={t("seatPlan.text")}>
   <div class="stack gap-2">
-    <div class="row size">
-      <strong>{t("seats.title")}</strong>
-      <Segmented
-        legend={t("seats.title")}
-        options={sizes.map((value) => ({ value, label: value }))}
-        value={String(seats.length)}
-        onchange={(size) => (kinds = seatsIn(kinds, Number(size)).join())}
-      />
-    </div>
-    {#each seats as kind, position (position)}
-      {@const legend = t("seatPlan.seat", { number: position + 1 })}
-      {@const offered = kindsAt(position).filter((option) => offersCharon || option !== "charon")}
-      <div class="row">
-        <strong>{legend}</strong>
-        <Segmented
-          {legend}
-          options={offered.map((value) => ({ value, label: t(`seatPlan.kind.${value}`) }))}
-          value={kind}
-          onchange={(chosen) => (kinds = seats.with(position, chosen).join())}
-        />
-      </div>
-    {/each}
+    <SeatChoice {offersCharon} />
     {#if !isPractice}<p class="small muted">
         {offersCharon
           ? t("seatPlan.professionals")
@@ -112,12 +78,6 @@
 </Question>
 
 <style>
-  strong {
-    min-width: 4rem;
-  }
-  .size {
-    margin-bottom: var(--space-2);
-  }
   .end {
     margin-inline-start: auto;
   }

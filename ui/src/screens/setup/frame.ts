@@ -4,13 +4,12 @@
 import type { Seating } from "../../components/ring/seats";
 import type { Route } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
-import { readDraft } from "../../model/draft.svelte";
 import { changeIn } from "../../model/key-shares";
 import { setupOf } from "../../model/setup";
 import { clusterSeating } from "../cluster/seating";
 import { asksPlace, isConnecting } from "./path";
 import { committeeSeating, lobbySeating, plannedSeating } from "./seating";
-import { seatsIn, USUAL_SEATS } from "./seats";
+import { takersIn } from "./seats";
 
 const FRAMED_ROUTES: readonly Route["name"][] = [
   "start",
@@ -59,5 +58,5 @@ export function shownSeating(app: App, ownName: string): Seating {
   }
 
   // Nothing is planned yet, so show the saved draft or the default seats.
-  return plannedSeating(seatsIn(readDraft(app, "seats", USUAL_SEATS).kinds).map((kind) => ({ kind })));
+  return plannedSeating(takersIn(app.ownComputers.kinds).map((kind) => ({ kind })));
 }

@@ -1,11 +1,12 @@
 // Builds the ring, a drawing of the cluster with one seat per operator, for each stage of the setup. A seat's level
 // goes from "free" to "taken" to "agreed", and to "lit" once it has its key share. "absent" means offline.
 
-import type { ClusterView, Committee, Forming, FormingSeat, SeatKind, SetupStepKind } from "$api";
+import type { ClusterView, Committee, Forming, FormingSeat, SetupStepKind } from "$api";
 
 import { initialOf, type Seat, type Seating, type SeatLevel } from "../../components/ring/seats";
 import { t } from "../../lib/messages";
 import type { Frame, PlannedSeat } from "../../model/frame.svelte";
+import type { SeatTaker } from "../../model/own-computers.svelte";
 import { needed } from "../forming/plan";
 import { numberOf, owesAnswer, seatState, seatTitle, stays } from "../forming/words";
 
@@ -98,7 +99,7 @@ export function committeeSeating(committee: Committee, ownName: string, chosen: 
   return buildSeating(seats, false);
 }
 
-function kindWord(kind: SeatKind): string {
+function kindWord(kind: SeatTaker): string {
   return t(`seatPlan.kind.${kind === "charon" ? "professional" : kind}`);
 }
 

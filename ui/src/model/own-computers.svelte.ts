@@ -1,0 +1,149 @@
+// Tracks which seats of a cluster are the user's own computers. Only the app knows this: to a node, such a seat is like
+// a friend's. It changes texts and advice, and must never be used to skip a check.
+
+import type { ClusterPlan, ClusterView, Forming, InviteReply, SeatKind } from "$api";
+
+import type { Route } from "../lib/router";
+import type { App } from "./app.svelte";
+import { amendDraft, readDraft } from "./draft.svelte";
+import type { PageStorage } from "./storage";
+
+/** Who takes a seat. "own" is one of the user's other computers. */
+export type SeatTaker = SeatKind | "own";
+
+/** The default draft of who takes each seat, before the user has chosen anything. */
+export const USUAL_SEATS = { kinds: "me,friend,friend,friend" };
+
+type Plan = Pick<ClusterPlan, "name" | "network" | "operators" | "withdrawal_address">;
+
+/** A submitted plan with the user's seats, including the first. `cluster` is its id, once the app has seen it. */
+type Marked = Plan & { seats: number[]; cluster: string | null };
+
+const STORAGE_KEY = "hearth.own-computers";
+const DRAFTING_ROUTES: readonly Route["name"][] = ["start", "plan", "existing"];
+
+/** The user's seats in every plan that they've submitted from this app, whichever node the window shows. */
+export class OwnSeats {
+  #marked = $state.raw<Marked[]>([]);
+
+  constructor(readonly storage: PageStorage) {
+    this.#marked = parseMarked(storage.getItem(STORAGE_KEY));
+  }
+
+  /** Records that the organizer's seat and `others` are the user's. This replaces an abandoned plan of that name. */
+  mark({ name, network, operators, withdrawal_address }: Plan, others: readonly number[]): void {
+    const kept = this.#marked.filter((marked) => marked.cluster !== null || marked.name !== name);
+    const seats = [1, ...others.filter((seat) => seat <= operators)];
+    const added = { name, network, operators, withdrawal_address, seats, cluster: null };
+    this.#save(seats.length > 1 ? [...kept, added] : kept);
+  }
+
+  /** Records which cluster a plan has become. */
+  markFormed(plan: Plan, cluster: string): void {
+    if (this.#marked.some((marked) => marked.cluster === cluster)) return;
+    const pending = this.#pending(plan);
+    if (pending !== undefined) this.#save(this.#marked.map((one) => (one === pending ? { ...one, cluster } : one)));
+  }
+
+  /** The user's seats in a plan in which they have seat `me`. */
+  inPlan(plan: Plan, me: number, cluster?: string): number[] {
+    const marked = this.#marked.find((one) => one.cluster === cluster) ?? this.#pending(plan);
+    return marked?.seats.includes(me) === true ? marked.seats : [me];
+  }
+
+  /** The user's seats in a cluster that has its keys. Empty if none are marked. */
+  inCluster({ id, name, seats }: Pick<ClusterView, "id" | "name" | "seats">): number[] {
+    // The app may have been closed when the key ceremony ended, so that it never saw the id.
+    const marked =
+      this.#marked.find((one) => one.cluster === id) ??
+      this.#marked.find((one) => one.cluster === null && one.name === name && one.operators === seats.length);
+    return marked?.seats ?? [];
+  }
+
+  #pending(plan: Plan): Marked | undefined {
+    return this.#marked.find(
+      (marked) =>
+        marked.cluster === null &&
+        marked.name === plan.name &&
+        marked.network === plan.network &&
+        marked.operators === plan.operators &&
+        marked.withdrawal_address === plan.withdrawal_address,
+    );
+  }
+
+  #save(marked: Marked[]): void {
+    this.#marked = marked;
+    this.storage.setItem(STORAGE_KEY, JSON.stringify(marked));
+  }
+}
+
+function parseMarked(text: string | null): Marked[] {
+  try {
+    const found = JSON.parse(text ?? "[]") as Marked[];
+    return found.filter(({ seats }) => Array.isArray(seats) && seats.every(Number.isInteger));
+  } catch {
+    return [];
+  }
+}
+
+/** The user's own computers in the plan, invitation or cluster that's on the screen. */
+export class OwnComputers {
+  readonly seats: OwnSeats;
+  /** The invitation that the Join page is showing, if any. */
+  invite = $state.raw<InviteReply | null>(null);
+  readonly #app: App;
+  #kinds = $state("");
+
+  constructor(app: App) {
+    this.#app = app;
+    this.seats = new OwnSeats(app.storage);
+    this.#kinds = readDraft(app, "seats", USUAL_SEATS).kinds;
+  }
+
+  /** Who takes each seat of the draft plan, separated by commas. */
+  get kinds(): string {
+    return this.#kinds;
+  }
+
+  set kinds(kinds: string) {
+    this.#kinds = kinds;
+    amendDraft(this.#app, "seats", { kinds });
+  }
+
+  /** The numbers of the seats in the draft plan that are the user's other computers. */
+  get planned(): number[] {
+    return this.#kinds.split(",").flatMap((kind, position) => (kind === "own" && position > 0 ? position + 1 : []));
+  }
+
+  /**
+   * How many seats are the user's, including this node's: in the plan that's being drafted, or else in the invitation,
+   * the cluster that's being formed, or the cluster on the screen. This is 1 if none are marked.
+   */
+  get count(): number {
+    const { router, newCluster, node } = this.#app;
+    const { route } = router;
+    if (this.invite !== null) return this.inInvite(this.invite).length;
+    if (DRAFTING_ROUTES.includes(route.name)) return this.planned.length + 1;
+
+    const named = "cluster" in route ? route.cluster : null;
+    const forming = route.name === "forming" ? newCluster.forming : newCluster.unfinished;
+    if (named === null && forming) return this.inForming(forming).length;
+    const cluster = node.chosen(named);
+    return cluster === null ? 1 : this.countIn(cluster);
+  }
+
+  /** How many of a cluster's seats are the user's, including this node's. */
+  countIn(cluster: Pick<ClusterView, "id" | "name" | "seats">): number {
+    return Math.max(1, this.seats.inCluster(cluster).length);
+  }
+
+  /** The numbers of the user's seats in a new cluster, including this node's. A change of operators has no marks. */
+  inForming({ plan, me, change, formed }: Forming): number[] {
+    return change ? [me] : this.seats.inPlan(plan, me, formed?.cluster);
+  }
+
+  /** The numbers of the user's seats in the cluster that an invitation is for, including the offered one. */
+  inInvite({ plan, seat, change }: InviteReply): number[] {
+    return change ? [seat] : this.seats.inPlan(plan, seat);
+  }
+}
