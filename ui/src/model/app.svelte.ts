@@ -16,6 +16,7 @@ import { OwnComputers } from "./own-computers.svelte";
 import { Preferences } from "./preferences.svelte";
 import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
+import { SavedBackups } from "./saved-backups.svelte";
 import { ServerModel } from "./server.svelte";
 import { practiceStorage, type PageStorage } from "./storage";
 import { Toasts } from "./toasts.svelte";
@@ -43,6 +44,7 @@ export class App {
   readonly validators: Validators;
   /** The state of the key shares and their backups. */
   readonly custody: Custody;
+  readonly savedBackups: SavedBackups;
   /** Choices from the setup forms, to preview in the ring of seats. */
   readonly frame = new Frame();
   /** The ids of clusters that were seen waiting for their first duty while the app was open. */
@@ -97,6 +99,7 @@ export class App {
     this.committee = new CommitteeModel(backend);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);
+    this.savedBackups = new SavedBackups(this.storage);
     this.place = new NodePlace(this, practice === null ? window.sessionStorage : this.storage);
     void this.place.restoreLocalNode();
   }

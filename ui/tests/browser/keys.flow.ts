@@ -107,6 +107,48 @@ describe("the holder of key shares", () => {
       expect(await findings(window)).toEqual([]);
     }));
 
+  test("enters a pasted passphrase again before the deposit", () =>
+    within({ at: "/keys", scenario: "queued" }, async (window) => {
+      const { page } = window;
+      const words = await readWords(page);
+      await page.getByRole("button", { name: "Copy", exact: true }).click();
+      await page.getByLabel("Type the passphrase").press("Control+V");
+      await page.getByLabel("Save as", { exact: true }).fill("/home/sam/seat.hearthbackup");
+      await page.getByRole("button", { name: "Save and test" }).click();
+      await page.getByText("You pasted the passphrase").waitFor();
+
+      await page.evaluate(() => (location.hash = "#/deposit"));
+      const passphrase = page.getByLabel("Passphrase", { exact: true });
+      const check = page.getByRole("button", { name: "Check the passphrase" });
+      await passphrase.fill("amber bridge");
+      await eventually(async () => {
+        expect(await page.evaluate(() => navigator.clipboard.readText())).toBe("");
+      });
+      expect(await findings(window)).toEqual([]);
+      await check.click();
+      await page.getByText("Wrong passphrase.").waitFor();
+      await passphrase.fill(words.join(" "));
+      await check.click();
+      await check.waitFor({ state: "detached" });
+    }));
+
+  test("is warned before and after a threshold of backups is in one place", () =>
+    within({ at: "/keys", scenario: "unsaved" }, async (window) => {
+      const { page } = window;
+      const cluster = "0x5f3a9c1e77d04b62a8e1f0937c6d5b2e4a1908f7d3c2b6e5940a7f1d8c3e9b24";
+      const others = [1, 3].map((seat) => ({ cluster, seat, path: `/home/sam/${seat}`, needsRecall: false }));
+      await page.evaluate((json) => {
+        localStorage.setItem("hearth.saved-backups", json);
+      }, JSON.stringify(others));
+      await page.reload();
+      await page.getByText("Don't save this backup to this computer").waitFor();
+      await typeWordsBack(page);
+      await page.getByRole("button", { name: "Save and test" }).click();
+      await page.getByRole("heading", { name: "Your backup works" }).waitFor();
+      await page.getByText("You saved the backups of seats 1, 2, 3 to this computer.").waitFor();
+      expect(await findings(window)).toEqual([]);
+    }));
+
   test("invites the others to replace an operator", () =>
     within({ at: "/operators" }, async (window) => {
       const { page } = window;

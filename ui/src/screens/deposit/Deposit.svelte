@@ -16,6 +16,7 @@
   import { amountIn } from "../../model/currency";
   import { Query } from "../../model/query.svelte";
   import { epochsMs, FINALITY_EPOCHS } from "../../model/waits";
+  import PassphraseCheck from "../keys/PassphraseCheck.svelte";
   import RealMoney from "../RealMoney.svelte";
   import Figure from "../stake/Figure.svelte";
   import type { DepositOrder } from "../stake/order.svelte";
@@ -175,7 +176,9 @@
     <Card><p>{t("deposit.noFile")}</p></Card>
   {:else}
     {#if lidoUrl !== null}
-      <LidoDeposit page={lidoUrl} {file} ready={isChecklistComplete} warnings={reply.warnings ?? []} />
+      <PassphraseCheck {cluster}>
+        <LidoDeposit page={lidoUrl} {file} ready={isChecklistComplete} warnings={reply.warnings ?? []} />
+      </PassphraseCheck>
     {:else}
       <Card>
         <div class="stack">
@@ -206,7 +209,9 @@
             </p>{/if}
 
           <RealMoney test={!reply.real_money} />
-          <MakeDeposit {cluster} ready={isChecklistComplete} onorder={(chosen) => (order = chosen)} />
+          <PassphraseCheck {cluster}>
+            <MakeDeposit {cluster} ready={isChecklistComplete} onorder={(chosen) => (order = chosen)} />
+          </PassphraseCheck>
           <p class="small muted">
             {t(reply.real_money ? "forming.realMoney" : "forming.testMoney", { network: reply.network })}
           </p>

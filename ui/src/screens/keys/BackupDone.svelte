@@ -2,6 +2,7 @@
   import type { BackupReply, SsvOperatorReply } from "$api";
 
   import FileLock from "@lucide/svelte/icons/file-lock";
+  import type { Snippet } from "svelte";
 
   import Moment from "../../components/Moment.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
@@ -14,12 +15,15 @@
     path,
     ofOperator,
     reply,
+    children,
   }: {
     path: string;
     /** Whether the backup is of the SSV operator key, rather than a cluster. */
     ofOperator: boolean;
     /** The node's reply to the backup request. `null` if the reply was lost. */
     reply: BackupReply | SsvOperatorReply | null;
+    /** Warnings about this backup. */
+    children: Snippet;
   } = $props();
 
   const fileName = (fullPath: string): string => fullPath.split(/[/\\]/).at(-1) ?? fullPath;
@@ -39,6 +43,7 @@
 </script>
 
 <div class="stack">
+  {@render children()}
   <Moment level={2} title={t("backup.works")} sentence={t("backup.keep")}>
     <p class="file row">
       <FileLock size={20} aria-hidden="true" />

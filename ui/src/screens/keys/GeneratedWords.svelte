@@ -21,6 +21,11 @@
   const app = useApp();
   const id = $props.id();
   const Icon = $derived(isRevealed ? EyeOff : Eye);
+
+  function copy(): void {
+    app.savedBackups.hasCopiedPassphrase = true;
+    void app.copy(words.join(" "), t("backup.copied"));
+  }
 </script>
 
 <div class="stack gap-2" role="group" aria-labelledby={id}>
@@ -36,7 +41,7 @@
         <Icon size={15} aria-hidden="true" />
         {isRevealed ? t("backup.hideWords") : t("backup.showWords")}
       </Button>
-      <Button small onclick={() => void app.copy(words.join(" "), t("backup.copied"))}>
+      <Button small onclick={copy}>
         <CopyIcon size={15} aria-hidden="true" />
         {t("backup.copyWords")}
       </Button>

@@ -11,7 +11,7 @@
 
   /** The fields for a new backup: a passphrase, either generated or the user's own, and where to save the file. */
   let { form }: { form: BackupForm } = $props();
-  const { server } = useApp();
+  const { ownComputers, server } = useApp();
   let isRevealed = $state(false);
   let fields = $state<HTMLElement>();
 
@@ -20,9 +20,13 @@
     await tick();
     fields?.querySelector<HTMLElement>("input, button")?.focus();
   }
+
+  function notePaste({ target }: ClipboardEvent): void {
+    if (target instanceof HTMLInputElement && target.autocomplete === "new-password") form.wasPasted = true;
+  }
 </script>
 
-<div class="stack" bind:this={fields}>
+<div class="stack" bind:this={fields} onpaste={notePaste}>
   {#if form.source === "generated"}
     <GeneratedWords words={form.words} bind:isRevealed>
       <Button small kind="quiet" onclick={() => void switchTo("own")}>{t("backup.useOwn")}</Button>
@@ -37,6 +41,7 @@
       bind:value={form.repeated}
     />
   {:else}
+    {#if ownComputers.count > 1}<p><strong>{t("backup.ownPassphrase")}</strong></p>{/if}
     <PasswordField
       required
       autocomplete="new-password"

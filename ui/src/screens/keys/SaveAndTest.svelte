@@ -10,8 +10,10 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { ownSeat } from "../../model/saved-backups.svelte";
   import { BackupForm } from "./backup-form.svelte";
   import BackupDone from "./BackupDone.svelte";
+  import BackupPiles from "./BackupPiles.svelte";
   import { clusterBackupName, operatorBackupName } from "./file-name";
   import { NewBackup, explainLateness, isUnanswered } from "./new-backup.svelte";
   import NewBackupFields from "./NewBackupFields.svelte";
@@ -43,7 +45,8 @@
     children?: Snippet;
   } = $props();
   const app = useApp();
-  const { backend, custody, node, server } = app;
+  const { backend, custody, node, savedBackups, server } = app;
+  const shownCluster = $derived(ofOperator ? null : node.chosen(cluster));
   const form = new BackupForm(app, proposeName);
 
   // Clusters and operator keys use different commands. `saving` and `testing` are the requests that apply here.
@@ -67,7 +70,9 @@
 
   function proposeName(nowMs: number): string {
     if (ofOperator) return operatorBackupName(nowMs);
-    return clusterBackupName(node.chosen(cluster)?.name ?? "", nowMs);
+    // A user with several seats has to tell their backups apart.
+    const hasOtherSeats = shownCluster !== null && app.ownComputers.countIn(shownCluster) > 1;
+    return clusterBackupName(shownCluster?.name ?? "", nowMs, hasOtherSeats ? ownSeat(shownCluster) : undefined);
   }
 
   async function saveAndTest(): Promise<void> {
@@ -87,6 +92,7 @@
 
   function testSavedFile(file: string): void {
     form.path = file;
+    if (shownCluster !== null && saved?.path !== file) savedBackups.add(shownCluster, file, form.wasPasted);
     saved = { path: file, testMs: app.clock.now() };
     onsaved(file);
     if (ofOperator) void operatorKeyTest.ask({ action: "test_backup", file, password: form.passphrase });
@@ -105,6 +111,7 @@
 
 {#snippet fields()}
   <Form>
+    {#if shownCluster !== null}<BackupPiles cluster={shownCluster} isBeforeSaving />{/if}
     <NewBackupFields {form} />
     <ErrorCard
       error={ofOperator
@@ -133,7 +140,10 @@
 <div>
   <div role="status">
     {#if isTested && saved !== null}
-      <BackupDone path={saved.path} {ofOperator} reply={saving.answer.kind === "done" ? saving.answer.reply : null} />
+      <BackupDone path={saved.path} {ofOperator} reply={saving.answer.kind === "done" ? saving.answer.reply : null}>
+        {#if shownCluster !== null}<BackupPiles cluster={shownCluster} isBeforeSaving={false} />{/if}
+        {#if form.wasPasted}<p><strong>{t("backup.pasted")}</strong></p>{/if}
+      </BackupDone>
     {/if}
   </div>
   {#if !isTested}

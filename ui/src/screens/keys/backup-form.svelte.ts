@@ -11,6 +11,8 @@ export class BackupForm {
   own = $state("");
   /** The passphrase as the user typed it back. */
   repeated = $state("");
+  /** Whether the user pasted the passphrase, which doesn't show that they've stored it. */
+  wasPasted = $state(false);
   /**
    * The "Save as" field. It's hidden if the node runs on a server, because the app then only saves to a location that
    * was chosen in its file dialog.
@@ -44,6 +46,7 @@ export class BackupForm {
 
   switchTo(source: "generated" | "own"): void {
     this.source = source;
+    this.wasPasted = false;
     this.repeated = "";
   }
 

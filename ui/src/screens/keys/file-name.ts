@@ -2,9 +2,9 @@
 const MAX_CLUSTER_LENGTH = 32;
 
 /** Proposed name for a cluster's backup, such as `hearth-oak-street-2027-01-03-140509.hearthbackup`. */
-export function clusterBackupName(cluster: string, nowMs: number): string {
-  const parts = ["hearth", slugOf(cluster), timestamp(nowMs)].filter((part) => part !== "");
-  return `${parts.join("-")}.hearthbackup`;
+export function clusterBackupName(cluster: string, nowMs: number, seat?: number): string {
+  const parts = ["hearth", slugOf(cluster), seat === undefined ? "" : `seat${seat}`, timestamp(nowMs)];
+  return `${parts.filter((part) => part !== "").join("-")}.hearthbackup`;
 }
 
 /** Proposed name for a backup of the SSV operator key. */

@@ -8,6 +8,7 @@
   import Conditions from "../deposit/Conditions.svelte";
   import { hasBackup, isSame } from "../deposit/deposit";
   import { preventsDeposit } from "../deposit/progress";
+  import PassphraseCheck from "../keys/PassphraseCheck.svelte";
 
   /** The checklist to complete before a shared stake's deposit. It's hidden once every item is done. */
   let { cluster }: { cluster: ClusterView } = $props();
@@ -24,6 +25,7 @@
   const needsBackup = $derived(!hasTestedBackup && (keysQuery.latest !== null || keysQuery.error !== null));
 </script>
 
+<PassphraseCheck {cluster} />
 {#if needsBackup || cluster.seats.some((seat) => !hasBackup(seat) || !isSame(seat) || preventsDeposit(seat))}
   <Card quiet title={t("deposit.before")}>
     <Conditions {cluster} backup={hasTestedBackup} words={clusterQuery.latest?.cluster_words ?? []} />
