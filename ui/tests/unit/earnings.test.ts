@@ -58,11 +58,11 @@ test("penalties give a negative rate", () => {
   expect(rate && rateText(rate)).toBe("−3.6%");
 });
 
-test("a simulated month has a mainnet rate, one outage and one block", () => {
+test("a simulated month has a mainnet rate, one outage and no block", () => {
   const balance = String(32 * ETHER);
   const days = simulatedMonth(balance, 100 * DAY_MS);
   expect(yearlyRate(days, balance, 0)?.percent).toBeCloseTo(3, 0);
-  expect(days.map((_, index) => rateDay(days, index)).filter((rating) => rating !== "usual")).toEqual(["low", "high"]);
+  expect(days.map((_, index) => rateDay(days, index)).filter((rating) => rating !== "usual")).toEqual(["low"]);
 });
 
 test.each([
