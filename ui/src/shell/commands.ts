@@ -6,10 +6,14 @@ import type { App } from "../model/app.svelte";
 import { hasPage } from "../model/features";
 import { accountPageOf } from "../model/paid-fees";
 import { statusForChat } from "../model/share";
+import { keywordsOf, SETTINGS_CARDS } from "./keywords";
 import { clusterOf, sections } from "./places";
 
-/** An entry in the palette. `also` is extra text to search in. An entry that has it is hidden until the user types. */
-export type PaletteCommand = { id: string; label: string; also?: string; act: () => void };
+/**
+ * An entry in the palette. `keywords` and `also` are extra text to search in. An entry that has `also` is hidden until
+ * the user types.
+ */
+export type PaletteCommand = { id: string; label: string; keywords?: string; also?: string; act: () => void };
 
 /** Lists every entry, for the cluster that's currently shown. */
 export function commands(app: App): PaletteCommand[] {
@@ -19,6 +23,7 @@ export function commands(app: App): PaletteCommand[] {
   const link = (id: string, label: string, route: Route): PaletteCommand => ({
     id,
     label,
+    keywords: keywordsOf(route),
     act: () => {
       router.go(route);
     },
@@ -110,6 +115,12 @@ export function commands(app: App): PaletteCommand[] {
     },
   );
 
+  if (app.server.shell !== null) list.push(link("server", t("server.connect"), { name: "server" }));
+  for (const { title, keywords, ...place } of SETTINGS_CARDS) {
+    const entry = link(title, settingLabel(t(title)), { name: "settings", ...place });
+    list.push({ ...entry, keywords: t(keywords), also: "" });
+  }
+
   // Validators come last, because a short search text matches many public keys by chance.
   for (const { pubkey, index, cluster: clusterId } of app.validators.all) {
     list.push({
@@ -128,7 +139,8 @@ export function commands(app: App): PaletteCommand[] {
 const MAX_RESULTS = 50;
 
 /**
- * Returns the entries whose `label` or `also` contains every typed word. An empty search lists those without `also`.
+ * Returns the entries that contain every typed word, with those that do so in their label first. An empty search lists
+ * those without `also`.
  */
 export function matching(list: readonly PaletteCommand[], typed: string): PaletteCommand[] {
   const words = typed
@@ -136,7 +148,9 @@ export function matching(list: readonly PaletteCommand[], typed: string): Palett
     .split(/\s+/)
     .filter((word) => word !== "");
   if (words.length === 0) return list.filter(({ also }) => also === undefined);
-  return list
-    .filter(({ label, also = "" }) => words.every((word) => `${label} ${also}`.toLowerCase().includes(word)))
-    .slice(0, MAX_RESULTS);
+
+  const hasAllWords = (text: string): boolean => words.every((word) => text.toLowerCase().includes(word));
+  const found = list.filter(({ label, keywords = "", also = "" }) => hasAllWords(`${label} ${keywords} ${also}`));
+  const byLabel = found.filter(({ label }) => hasAllWords(label));
+  return [...byLabel, ...found.filter(({ label }) => !hasAllWords(label))].slice(0, MAX_RESULTS);
 }

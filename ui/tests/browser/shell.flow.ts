@@ -67,6 +67,21 @@ describe("a user of the window", () => {
       expect(await window.focused()).toBe("General");
     }));
 
+  test("finds pages and settings by the words that stakers use", () =>
+    within({}, async ({ page }) => {
+      await page.keyboard.press("Control+k");
+      for (const [typed, expected] of [
+        ["MEV", "Go to Settings, Blocks"],
+        ["builder", "Go to Settings, Blocks"],
+        ["server", "Connect to my server"],
+        ["IP address", "Go to Settings, Privacy"],
+        ["grafana", "Go to Settings, Metrics"],
+      ] as const) {
+        await page.getByLabel("Search commands and pages").fill(typed);
+        expect(await page.getByRole("option").allInnerTexts(), typed).toContain(expected);
+      }
+    }));
+
   test("can double-click where one click is enough", () =>
     within({ scenario: "lobby-guest", at: "/forming" }, async (window) => {
       const { page } = window;
