@@ -55,14 +55,13 @@
 </OpenSeats>
 
 {#if dialogSeat !== undefined && dialogSeat.link !== null}
-  {@const { number: seat, link, code } = dialogSeat}
+  {@const { number: seat, link } = dialogSeat}
   <Dialog title={t("invite.title", { seat })} onclose={() => (dialogSeatNumber = null)}>
     <div class="stack">
       <p>{t("committee.linkText")}</p>
       <InvitationLink
         {seat}
         {link}
-        {code}
         message={t("committee.message", { link })}
         onclose={() => (dialogSeatNumber = null)}
       />

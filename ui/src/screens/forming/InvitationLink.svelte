@@ -1,12 +1,10 @@
 <script lang="ts">
-  import type { LinkCode } from "$api";
   import type { Snippet } from "svelte";
 
   import Button from "../../components/Button.svelte";
-  import Disclosure from "../../components/Disclosure.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import QrCode from "./QrCode.svelte";
+  import InvitationCode from "./InvitationCode.svelte";
 
   /**
    * The part of an invitation dialog that shows the link, with buttons to copy it and a QR code. In a practice run
@@ -16,7 +14,6 @@
     seat,
     link,
     page = null,
-    code,
     message,
     result = $bindable(""),
     onclose,
@@ -26,7 +23,6 @@
     link: string;
     /** The URL of a web page that passes the link on to the app, if there is one. */
     page?: string | null;
-    code: LinkCode | null;
     message: string;
     /** Feedback from the last button. It's shown inline, because a toast would be hidden behind the dialog. */
     result?: string;
@@ -65,11 +61,7 @@
   {@render children?.()}
 </div>
 <p role="status">{result}</p>
-{#if code !== null}
-  <Disclosure title={t("invite.showCode")}>
-    <QrCode {code} label={t("seats.codeLabel", { seat })} />
-  </Disclosure>
-{/if}
+<InvitationCode {seat} {link} />
 
 <style>
   code {

@@ -57,7 +57,7 @@
 <Dialog title={t("invite.title", { seat: number })} {onclose}>
   <div class="stack">
     <p>{t("seats.linkText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}</p>
-    <InvitationLink seat={number} {link} page={seat.page_link} code={seat.code} {message} bind:result {onclose}>
+    <InvitationLink seat={number} {link} page={seat.page_link} {message} bind:result {onclose}>
       {#if desktop !== null}<Button onclick={() => void saveAsFile()}>{t("seats.save")}</Button>{/if}
     </InvitationLink>
     <ErrorCard error={model.error} />
