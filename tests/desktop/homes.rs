@@ -305,7 +305,7 @@ async fn child_process_friend_who_uses_the_app() {
     if name == NOOR {
         app.wait_for_text("Sam's node isn't responding. Check your node's internet connection")
             .await;
-        app.wait_for_text("Friends can't reach you yet: the relay isn't responding.").await;
+        app.wait_for_text("Other nodes can't reach you yet: the relay isn't responding.").await;
         println!("knows why");
         return std::future::pending().await;
     }
@@ -329,7 +329,7 @@ async fn invites(setup: Setup, name: &str) -> AppSession {
     app.start().await;
     app.fill("Your name", name).await;
     app.plan().await;
-    app.wait_for_text("Friends can reach you directly").await;
+    app.wait_for_text("Other nodes can reach you directly").await;
     let all_ways = |Forming { addresses, .. }: &Forming| {
         let circuits = addresses.iter().filter(|address| address.ends_with("/p2p-circuit")).count();
         addresses.iter().any(|address| address.starts_with("203.0.113.10:")) && circuits == 2

@@ -59,6 +59,12 @@ export type Service = "on" | "off" | "missing";
 /** The page of the OS settings where a failed check can be fixed. `memory` opens the system's process monitor. */
 export type SystemSettings = "clock" | "memory" | "power" | "sleep" | "storage";
 
+/** A seat's link as the node reports it, and the beacon node URL that the user has typed for that computer. */
+export type SeatCommandRequest = { link: string; seat: number; beacon_node: string | null };
+
+/** The command with which a computer takes a seat, and the link in it. Both are the app's own encoding. */
+export type SeatCommand = { link: string; command: string };
+
 /** The features that the desktop app provides itself, rather than the node. */
 export interface AppShell {
   readonly nodes: NodesShell;
@@ -100,6 +106,8 @@ export interface AppShell {
   alwaysOn(wanted: boolean | null): Promise<Service>;
   /** Shows a file or folder in the file manager. The path must be one that the node has reported. */
   showFile(path: string): Promise<void>;
+  /** Parses an invitation, and builds the command for one of the user's own computers. Throws if it's invalid. */
+  seatCommand(request: SeatCommandRequest): Promise<SeatCommand>;
   /** Opens a page of the OS settings. */
   openSettings(settings: SystemSettings): Promise<void>;
 }

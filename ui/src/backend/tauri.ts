@@ -18,6 +18,8 @@ import type {
   RequestOf,
   PathChoice,
   PracticeKind,
+  SeatCommand,
+  SeatCommandRequest,
   Service,
   StopReason,
   SystemSettings,
@@ -52,6 +54,7 @@ type AppCommands = {
   app_sign_message: { request: SafeMessage; reply: { signature: string | null } };
   app_shared_plan: { request: { cluster: string }; reply: AppPlan | null };
   app_confirm_plan: { request: PlanConfirmation; reply: AppPlan };
+  app_seat_command: { request: SeatCommandRequest; reply: SeatCommand };
   app_cancel_signing: { request: Record<symbol, never>; reply: unknown };
   app_save_transaction: { request: { transaction: Transaction; form: "safe" | "plain" }; reply: string | null };
   app_nodes: { request: Record<symbol, never>; reply: unknown };
@@ -174,6 +177,7 @@ export class TauriBackend implements Backend {
     showFile: async (path: string) => {
       await app("app_show_file", { path });
     },
+    seatCommand: (request: SeatCommandRequest) => app("app_seat_command", request),
     openSettings: async (settings: SystemSettings) => {
       await app("app_open_settings", { settings });
     },

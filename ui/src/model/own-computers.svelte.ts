@@ -3,6 +3,7 @@
 
 import type { ClusterPlan, ClusterView, Forming, InviteReply, SeatKind } from "$api";
 
+import { hasText, t, type MessageKey, type Words } from "../lib/messages";
 import type { Route } from "../lib/router";
 import type { App } from "./app.svelte";
 import { amendDraft, readDraft } from "./draft.svelte";
@@ -120,16 +121,35 @@ export class OwnComputers {
    * the cluster that's being formed, or the cluster on the screen. This is 1 if none are marked.
    */
   get count(): number {
+    return this.#shown.own;
+  }
+
+  /** Who has the other seats: only `friends`, only the user's `own` computers, or both. */
+  get company(): "friends" | "mixed" | "own" {
+    const { own, all } = this.#shown;
+    if (own <= 1) return "friends";
+    return own < all ? "mixed" : "own";
+  }
+
+  /** Like `t`, but uses the variant `KEY.own` or `KEY.mixed` if the catalog has one for the current `company`. */
+  readonly t = (key: MessageKey, words: Words = {}): string => {
+    const variant = `${key}.${this.company}`;
+    return t(hasText(variant) ? (variant as MessageKey) : key, words);
+  };
+
+  get #shown(): { own: number; all: number } {
     const { router, newCluster, node } = this.#app;
     const { route } = router;
-    if (this.invite !== null) return this.inInvite(this.invite).length;
-    if (DRAFTING_ROUTES.includes(route.name)) return this.planned.length + 1;
+    if (this.invite !== null) return { own: this.inInvite(this.invite).length, all: this.invite.plan.operators };
+    if (DRAFTING_ROUTES.includes(route.name) && newCluster.unfinished === null) {
+      return { own: this.planned.length + 1, all: this.#kinds.split(",").length };
+    }
 
     const named = "cluster" in route ? route.cluster : null;
     const forming = route.name === "forming" ? newCluster.forming : newCluster.unfinished;
-    if (named === null && forming) return this.inForming(forming).length;
+    if (named === null && forming) return { own: this.inForming(forming).length, all: forming.plan.operators };
     const cluster = node.chosen(named);
-    return cluster === null ? 1 : this.countIn(cluster);
+    return cluster === null ? { own: 1, all: 1 } : { own: this.countIn(cluster), all: cluster.seats.length };
   }
 
   /** How many of a cluster's seats are the user's, including this node's. */

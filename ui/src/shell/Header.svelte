@@ -42,7 +42,7 @@
     if (node.opening) return t("state.opening");
     if (hasLostServer) return t("connection.lost");
     return flame === "unlit" && newCluster.unfinished !== null
-      ? stageSentence(newCluster.unfinished)
+      ? stageSentence(newCluster.unfinished, app.ownComputers.t)
       : node.health.sentence;
   });
 

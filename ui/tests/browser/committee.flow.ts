@@ -176,7 +176,7 @@ describe("a plan by seats", () => {
   test("takes professionals by number without the directory, and lets the owner replace one", () =>
     within({ scenario: "ssv", at: "/start/you", view }, async (window) => {
       const { page } = window;
-      await answer(window, "What do your friends call you?", "Next");
+      await answer(window, "What name should the others see?", "Next");
       for (const seat of [1, 2, 3, 4]) await give(page, seat, "Professional");
       await planTerms(window);
       for (const numbers of [

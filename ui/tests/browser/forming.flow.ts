@@ -88,7 +88,7 @@ describe("an operator of a new cluster", () => {
       await page.waitForSelector("h1:has-text('The keys are ready')");
       for (const [at, part] of [
         ["join", "Or an invitation file"],
-        ["plan", "What do your friends call you?"],
+        ["plan", "What name should the others see?"],
         ["definition", "Create my node record"],
       ] as const) {
         await page.evaluate((to) => {
@@ -139,11 +139,11 @@ describe("an operator of a new cluster", () => {
 
   test("gets invitations once friends can reach the computer", () =>
     within({ scenario: "unreachable", at: "/forming" }, async ({ page }) => {
-      await page.waitForSelector("text=Friends can't reach you yet");
+      await page.waitForSelector("text=Other nodes can't reach you yet");
       expect(await page.locator("button:has-text('Invite')").count()).toBe(0);
       expect(await page.innerText("main")).toContain("can't read their messages");
       await page.click('button:has-text("Use Obol\'s relays")');
-      await page.waitForSelector("text=Friends can reach you through a relay");
+      await page.waitForSelector("text=Other nodes can reach you through a relay");
       expect(await page.locator("button:has-text('Invite')").count()).toBe(2);
     }));
 

@@ -91,7 +91,7 @@ describe("a user without experience", () => {
       await page.keyboard.press("Control+k");
       await page.keyboard.type("start a cl");
       await page.keyboard.press("Enter");
-      await page.waitForSelector("h1:has-text('What do your friends call you?')");
+      await page.waitForSelector("h1:has-text('What name should the others see?')");
     }));
 
   test("sees problems of the computer once, not at each cluster", () =>

@@ -15,6 +15,7 @@ import Invitations from "../../src/screens/forming/Invitations.svelte";
 import { operatorRisks, type RiskFacts } from "../../src/screens/forming/risks";
 import { guestsOf, isOrganizer } from "../../src/screens/forming/words";
 import { lobbySeating } from "../../src/screens/setup/seating";
+import WithApp from "./WithApp.svelte";
 
 const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
@@ -100,7 +101,8 @@ test("the author of a plan from elsewhere has no invitations, and cannot free th
   await model.act("set_definition", { source: "https://launchpad.example/0x12", peers: [], charon_1_10: false });
   if (!model.forming) throw new Error("the fake forms a cluster");
   const forming = { ...model.forming, me: 1 };
-  render(Invitations, { props: { forming, model } });
+  const app = { backend: { app: null }, practice: null };
+  render(Invitations, { forming, model }, { wrapper: WithApp, wrapperProps: { app } });
   expect(guestsOf(forming)).toEqual([]);
   expect(guestsOf({ ...forming, record: null })).toHaveLength(3);
   expect(screen.queryAllByRole("button")).toEqual([]);

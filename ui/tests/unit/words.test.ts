@@ -18,7 +18,12 @@ function sources(folder: string): string {
 const text = sources("src");
 
 test("every text of the window is used", () => {
-  const stems = [...new Set(Object.keys(texts).map((key) => key.replace(/\.(one|other)$/, "")))];
+  // `KEY.own` and `KEY.mixed` are variants of `KEY` for a cluster with the user's own computers.
+  const baseOf = (key: string): string => {
+    const base = key.replace(/\.(own|mixed)$/, "");
+    return base in texts ? base : key;
+  };
+  const stems = [...new Set(Object.keys(texts).map((key) => baseOf(key).replace(/\.(one|other)$/, "")))];
   // The last part of a key can be a value, such as in `severity.${severity}`.
   const isUsed = (key: string): boolean =>
     text.includes(`"${key}"`) || text.includes(`\`${key.replace(/[^.]+$/, "")}\${`);

@@ -36,6 +36,7 @@ import { guided } from "./guide";
 import { history, withEarlierDays } from "./history";
 import { ACTS, type Act } from "./scenarios";
 import { fakeNodes } from "./nodes";
+import { fakeSeatCommand } from "./own-computers";
 import { fakeServer } from "./server";
 import { withOutage } from "./server-outage";
 import { FakeCharters, monthlyReport } from "./charter";
@@ -168,6 +169,7 @@ export class FakeBackend implements Backend {
       saveReport: () => Promise.resolve(),
       openPage: () => Promise.resolve(),
       showFile: () => Promise.resolve(),
+      seatCommand: fakeSeatCommand,
       openSettings: () => Promise.resolve(),
       startsAtLogin: (wanted) => {
         this.#atLogin = wanted ?? this.#atLogin;

@@ -85,7 +85,7 @@ export const OPERATORS_SEE =
   "The other operators can see your node's version, alerts, checks and backup status, but no addresses or amounts. After a missed duty, they can also see the timing of each step.";
 export const DIRECT: Reachability = {
   way: "direct",
-  found: "Friends can reach you directly.",
+  found: "Other nodes can reach you directly.",
   remedy: null,
   relay_learns: null,
   needs_relay: false,
@@ -93,20 +93,20 @@ export const DIRECT: Reachability = {
 const RELAYED: Reachability = {
   ...DIRECT,
   way: "relay",
-  found: "Friends can reach you through a relay.",
+  found: "Other nodes can reach you through a relay.",
   relay_learns: RELAY_LEARNS,
 };
-const ONE_HOME: Reachability = { ...DIRECT, way: "one_home", found: "Friends on your home network can reach you." };
+const ONE_HOME: Reachability = { ...DIRECT, way: "one_home", found: "Other nodes on your home network can reach you." };
 const UNREACHABLE: Reachability = {
   way: "none",
-  found: "Friends can't reach you yet: your router is behind another router (double NAT).",
+  found: "Other nodes can't reach you yet: your router is behind another router (double NAT).",
   remedy: "Use a relay.",
   relay_learns: RELAY_LEARNS,
   needs_relay: true,
 };
 const OFFLINE: Reachability = {
   ...UNREACHABLE,
-  found: "Friends can't reach you yet: the relay isn't responding.",
+  found: "Other nodes can't reach you yet: the relay isn't responding.",
   remedy:
     "Check that the node's computer is online. If it is, a firewall may be blocking the relay. Allow Hearth through the firewall, or use another relay.",
   needs_relay: false,

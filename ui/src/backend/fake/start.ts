@@ -4,6 +4,7 @@ import { PACE_MS } from "../../model/node.svelte";
 import { FakeBackend } from "./backend";
 import { HeldClock, RunningClock } from "./clocks";
 import { OWN_SERVERS } from "./nodes";
+import { markOwnSeats } from "./own-computers";
 import { SCENARIOS, type Act, type Scenario } from "./scenarios";
 import { restoreServer } from "./server";
 import { World } from "./world";
@@ -29,7 +30,8 @@ export function startFake(asked: string, held: boolean): { backend: FakeBackend;
   // With a prefix, a scenario plays in a practice: `rehearsal:agreeing`.
   world.practice = (["rehearsal", "demo"] as const).find((kind) => asked.startsWith(`${kind}:`)) ?? null;
   if (asked.startsWith("server:")) world.server = "sam@cupboard";
-  if (asked.startsWith("nodes:")) world.savedServers = Object.keys(OWN_SERVERS);
+  if (asked.startsWith("own:")) markOwnSeats();
+  if (asked.startsWith("nodes:") || asked.startsWith("own:")) world.savedServers = Object.keys(OWN_SERVERS);
   const name = asked.slice(asked.indexOf(":") + 1);
   const scenario: Scenario = name in SCENARIOS ? (name as Scenario) : "calm";
   SCENARIOS[scenario](world);

@@ -3,10 +3,13 @@
 
   import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import { seatName, stepWord } from "./words";
 
   /** Shows the steps of a running key ceremony (DKG), and which operators it's waiting for. */
   let { forming }: { forming: Forming } = $props();
+
+  const { ownComputers } = useApp();
 
   const STEPS = [0, 1, 2, 3, 4, 5, 6] as const;
   const SAVING_STEP = 6;
@@ -22,7 +25,7 @@
 
 <Card>
   <div class="stack gap-4">
-    <p><strong>{t("ceremony.keepOpen")}</strong></p>
+    <p><strong>{ownComputers.t("ceremony.keepOpen")}</strong></p>
     <ol class="stack gap-2">
       {#each STEPS as listedStep (listedStep)}
         <li
@@ -41,7 +44,7 @@
       {:else if laggingNames.length > 0}
         {t("ceremony.waitingFor", { names: laggingNames.join(", ") })}
       {:else}
-        {t("ceremony.together")}
+        {ownComputers.t("ceremony.together")}
       {/if}
     </p>
   </div>

@@ -3,11 +3,13 @@
 
   import Confirmation from "../../components/Confirmation.svelte";
   import { count, t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
   import { changeIn } from "../../model/key-shares";
   import Risk from "../shared/Risk.svelte";
   import ChangeFacts from "./ChangeFacts.svelte";
   import PlanFacts from "./PlanFacts.svelte";
+  import WaitingNodes from "./WaitingNodes.svelte";
   import { owesAnswer } from "./words";
   import Words from "./Words.svelte";
   import WordsAnswer from "./WordsAnswer.svelte";
@@ -17,6 +19,8 @@
    * sure that they all have the same plan, and each confirms that they match.
    */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
+
+  const { ownComputers } = useApp();
 
   /** How many other operators have yet to confirm. Those added by node record (`named`) don't compare words. */
   const unconfirmedCount = $derived(
@@ -28,8 +32,11 @@
   const needsContact = $derived(change?.needs_contact ?? false);
   let hasSpoken = $state(false);
 
-  function agree(): void {
-    void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken });
+  async function agree(): Promise<void> {
+    const isOwnGuest = forming.me !== 1 && ownComputers.count > 1;
+    const request = { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken };
+    // As on the command line, an own computer is ready right away. That saves the user another visit to each one.
+    if ((await model.act("agree", request)) && isOwnGuest) await model.act("set_ready", { ready: true });
   }
 </script>
 
@@ -52,11 +59,16 @@
   {#if forming.record !== null}<p>{forming.signed ? t("confirmWords.signed") : t("confirmWords.unsigned")}</p>{/if}
 
   {#if owesAnswer(forming)}
-    <WordsAnswer disabled={model.busy || (needsContact && !hasSpoken)} onmatch={agree}>
+    <WordsAnswer disabled={model.busy || (needsContact && !hasSpoken)} onmatch={() => void agree()}>
       {#if needsContact}<Confirmation text={t("keyChange.contact")} bind:checked={hasSpoken} />{/if}
+      {#if ownComputers.count > 1}<WaitingNodes />{/if}
     </WordsAnswer>
   {:else}
-    <p class="sticks" role="status"><strong>{count("confirmWords.waiting", unconfirmedCount)}</strong></p>
+    {@const waitingText = ownComputers.company === "own" ? "confirmWords.waitingOwn" : "confirmWords.waiting"}
+    <div class="stack gap-2 sticks">
+      <p role="status"><strong>{count(waitingText, unconfirmedCount)}</strong></p>
+      {#if ownComputers.count > 1}<WaitingNodes />{/if}
+    </div>
   {/if}
 </div>
 

@@ -15,14 +15,15 @@
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
 
   const app = useApp();
+  const { ownComputers } = app;
   const formed = $derived(forming.formed);
 
   /** Whether the cluster took over existing validators by splitting their keys. */
   const isSplit = $derived(splitOf(forming.plan).length > 0);
   const nextStepText = $derived.by(() => {
-    if (isSplit) return t("split.formedNext");
+    if (isSplit) return ownComputers.t("split.formedNext");
     if (forming.plan.shared !== undefined) return t("shared.formedNext");
-    return lidoOf(forming.plan.withdrawal_address) === undefined ? t("formed.next") : t("lido.formedNext");
+    return lidoOf(forming.plan.withdrawal_address) === undefined ? ownComputers.t("formed.next") : t("lido.formedNext");
   });
 
   /**
@@ -46,7 +47,11 @@
       <Button kind="first" onclick={() => void continueToCluster(formed.cluster)}>{t("forming.goThere")}</Button>
     </div>
   {/snippet}
-  <Moment compact={hasOldSigner} title={t("formed.title")} sentence={isSplit ? t("split.formed") : t("formed.text")}>
+  <Moment
+    compact={hasOldSigner}
+    title={t("formed.title")}
+    sentence={isSplit ? ownComputers.t("split.formed") : ownComputers.t("formed.text")}
+  >
     {#if !hasOldSigner}<p>{nextStepText}</p>
       {@render continueButton()}{/if}
   </Moment>

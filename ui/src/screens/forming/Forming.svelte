@@ -30,6 +30,7 @@
   import PlanFacts from "./PlanFacts.svelte";
   import Reach from "./Reach.svelte";
   import FormingProblem from "./FormingProblem.svelte";
+  import WaitingNodes from "./WaitingNodes.svelte";
   import { failedHere, guestsOf, isOrganizer, reachOf, stageSentence } from "./words";
 
   /**
@@ -42,6 +43,7 @@
    */
 
   const app = useApp();
+  const { ownComputers } = app;
   const model = app.newCluster.open();
   $effect(() => model.follow());
 
@@ -70,7 +72,7 @@
 
   const stage = $derived(forming?.stage);
   const title = $derived.by(() => {
-    if (stage === "agreeing") return t("confirmWords.title");
+    if (stage === "agreeing") return ownComputers.t("confirmWords.title");
     if (stage === "gathering") return t("readyCheck.title");
     if (stage === "ceremony") return t("ceremony.title");
     return textIn(forming?.plan.name ?? "") ?? t("forming.title");
@@ -83,7 +85,7 @@
   });
 
   $effect(() => {
-    if (forming?.formed && change === null) app.ownComputers.seats.markFormed(forming.plan, forming.formed.cluster);
+    if (forming?.formed && change === null) ownComputers.seats.markFormed(forming.plan, forming.formed.cluster);
   });
 
   async function leave(): Promise<void> {
@@ -138,12 +140,20 @@
   {@const showsInviteHeading =
     forming.stage === "inviting" && change === null && forming.seats.some(({ link }) => link !== null)}
   {#if !isFormed && !showsInviteHeading}
-    <Head {title} sentence={forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)} />
+    <Head
+      {title}
+      sentence={forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming, ownComputers.t)}
+    />
   {/if}
   <div class="stack gap-4">
     {#if showsInviteHeading}
-      <Moment compact title={t("committee.ask.invite")} sentence={t("invite.sentence", { name: forming.plan.name })} />
+      <Moment
+        compact
+        title={ownComputers.t("committee.ask.invite")}
+        sentence={ownComputers.t("invite.sentence", { name: forming.plan.name })}
+      />
     {/if}
+    {#if ownComputers.count > 1 && forming.stage !== "agreeing" && forming.stage !== "formed"}<WaitingNodes />{/if}
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}
     {#if forming.needs_keystores}<Keystores title={t("split.again")} onopened={() => void model.refresh()} />{/if}
     {#if change !== null && forming.stage !== "agreeing"}<ChangeFacts {change} {forming} {model} />{/if}
@@ -190,7 +200,7 @@
       <div class="row">
         <FreeSeat
           seats={guestsOf(forming)}
-          effect={t("seats.freeText")}
+          effect={ownComputers.t("seats.freeText")}
           busy={model.busy}
           onfree={(seat) => void model.act("reopen_seat", { seat })}
         />

@@ -13,6 +13,7 @@
   let { forming }: { forming: Forming } = $props();
 
   const app = useApp();
+  const { ownComputers } = app;
 
   /**
    * Whether the problem is treated as a failed key ceremony that can be retried: the plan is complete, the node is
@@ -45,9 +46,9 @@
   const groupMessage = $derived(
     unresponsive.length === 0 || isProbablyLocal
       ? sentence
-      : t("forming.silent", { names: names(unresponsive.map((seat) => seatName(seat, 0))) }),
+      : ownComputers.t("forming.silent", { names: names(unresponsive.map((seat) => seatName(seat, 0))) }),
   );
-  const headline = $derived(isProbablyLocal ? t("forming.silentHere") : groupMessage);
+  const headline = $derived(isProbablyLocal ? ownComputers.t("forming.silentHere") : groupMessage);
 </script>
 
 <Notice tone="warning">
@@ -55,14 +56,14 @@
     <p class="lead">{headline}</p>
     {#if hasCeremonyFailed}
       <p>{forming.old_history === undefined ? t("forming.failedMeans") : t("split.neverAgain")}</p>
-      <p>{t("forming.failedDo")}</p>
-      <div>
-        <Button small onclick={() => void app.copy(`${forming.plan.name}: ${groupMessage}`, t("forming.noteCopied"))}>
-          {t("forming.copyNote")}
-        </Button>
-      </div>
+      <p>{ownComputers.t("forming.failedDo")}</p>
+      {#if ownComputers.company !== "own"}<div>
+          <Button small onclick={() => void app.copy(`${forming.plan.name}: ${groupMessage}`, t("forming.noteCopied"))}>
+            {t("forming.copyNote")}
+          </Button>
+        </div>{/if}
     {:else if forming.stage === "formed"}
-      <p>{t("forming.askOthers")}</p>
+      <p>{ownComputers.t("forming.askOthers")}</p>
     {:else if forming.stage === "ceremony"}
       <p>{t("forming.kept")}</p>
     {:else if forming.stage === "refused"}

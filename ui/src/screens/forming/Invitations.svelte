@@ -4,12 +4,14 @@
   import Button from "../../components/Button.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
   import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
   import CharonMessage from "./CharonMessage.svelte";
   import Invite from "./Invite.svelte";
   import OpenSeats from "./OpenSeats.svelte";
+  import OwnComputer from "./OwnComputer.svelte";
   import { checkWord, isOrganizer, numberOf, reachOf, seatName, seatTitle, stays } from "./words";
 
   /**
@@ -35,6 +37,11 @@
     offersCharon?: boolean;
   } = $props();
 
+  const { backend, ownComputers, practice } = useApp();
+  /** The desktop app, which builds a seat's command. A practice run invites its simulated operators instead. */
+  const desktop = practice === null ? backend.app : null;
+  const ownSeats = $derived(desktop === null ? [] : ownComputers.inForming(forming));
+
   // Operators who stay in a changed cluster get a request in their app instead of a link. That request contains the
   // invitation, so it can't be sent until this node is reachable.
   const isRequestUnsent = $derived(isOrganizer(forming) && ["none", "checking"].includes(reachOf(forming)?.way ?? ""));
@@ -48,7 +55,7 @@
       .map((seat) => ({
         number: seat.number,
         title: seatTitle(seat, forming, changed),
-        note: isStaying(seat) ? requestStatus : undefined,
+        note: isStaying(seat) ? requestStatus : ownSeats.includes(seat.number) ? t("ownSeat.note") : undefined,
       })),
   );
 
@@ -97,14 +104,15 @@
           {t("invite.instead")}
         </Button>
       {:else}
+        {@const isOwn = ownSeats.includes(number)}
         <Button
           {kind}
-          label={t("invite.openOf", { seat: numberOf(seat) })}
+          label={t(isOwn ? "ownSeat.openOf" : "invite.openOf", { seat: numberOf(seat) })}
           onclick={() => {
             showInvitation(number);
           }}
         >
-          {t("invite.open")}
+          {t(isOwn ? "ownSeat.open" : "invite.open")}
         </Button>
       {/if}
       {#if isForCharon}<Button {kind} onclick={() => (assigningSeat = number)}>{t("invite.professional")}</Button>{/if}
@@ -129,7 +137,17 @@
   {/if}
 {/each}
 
-{#if dialogSeat !== undefined && dialogSeat.link !== null}
+{#if dialogSeat !== undefined && dialogSeat.link !== null && desktop !== null && ownSeats.includes(dialogSeat.number)}
+  <OwnComputer
+    {desktop}
+    {forming}
+    seat={dialogSeat}
+    link={dialogSeat.link}
+    onclose={() => {
+      showInvitation(null);
+    }}
+  />
+{:else if dialogSeat !== undefined && dialogSeat.link !== null}
   <Invite
     seat={dialogSeat}
     link={dialogSeat.link}

@@ -19,6 +19,7 @@
   import Risk from "../shared/Risk.svelte";
   import Bargain from "./Bargain.svelte";
   import Busy from "./Busy.svelte";
+  import ClaimInvitation from "./ClaimInvitation.svelte";
   import InvitationDetails from "./InvitationDetails.svelte";
   import InvitationInput from "./InvitationInput.svelte";
   import InvitationPlace from "./InvitationPlace.svelte";
@@ -63,6 +64,11 @@
     app.ownComputers.invite = invite;
     return () => (app.ownComputers.invite = null);
   });
+  $effect(() => {
+    if (invite === null || app.ownComputers.count === 1) return;
+    own.suggestion = t("ownSeat.name", { seat: invite.seat });
+    return () => (own.suggestion = "");
+  });
   const readError = $derived(sent.error ?? preview.error);
 
   /** Only an invitation to a committee of SSV Network has them. */
@@ -92,14 +98,16 @@
       return t(request === undefined ? "join.title" : "keyChange.title");
     }
     if (terms !== undefined) return t("join.committee", { organizer });
-    if (isNew) return t("join.preview", { organizer, name: invite.plan.name });
+    if (isNew) return app.ownComputers.t("join.preview", { organizer, name: invite.plan.name });
     return t("verdict.change", { name: organizer });
   });
   $effect(() => {
     void [title, asksPlace];
     void tick().then(focusScreen);
   });
-  app.frame.preview(() => (invite !== null && isNew ? invitedSeats(invite, own.seat.nickname) : null));
+  app.frame.preview(() =>
+    invite !== null && isNew ? invitedSeats(invite, own.seat.nickname, app.ownComputers.inInvite(invite)) : null,
+  );
 
   // A text that looks like an invitation is read at once. That creates nothing and sends nothing to the others.
   // After a click on a link, this page is ready before the node.
@@ -197,6 +205,7 @@
   {/if}
 
   <InvitationDetails {invite} announcement={isNew && terms === undefined ? own.announcement : ""} />
+  {#if obstacle === null}<ClaimInvitation {invite} />{/if}
 {/snippet}
 
 {#snippet newcomerFacts(invite: InviteReply)}
@@ -212,9 +221,9 @@
   <ConfirmForm
     quiet
     describedby={isNew ? risksId : undefined}
-    statement={t(request === undefined ? "join.statement" : "join.talked", { organizer })}
+    statement={app.ownComputers.t(request === undefined ? "join.statement" : "join.talked", { organizer })}
     missing={own.missing ?? (needsWallet ? t("shared.form.needsAddress") : null)}
-    next={t(isNew ? "join.next" : "changeKeys.words", { organizer })}
+    next={app.ownComputers.t(isNew ? "join.next" : "changeKeys.words", { organizer })}
     busy={model.busy || committee.busy || own.busy}
     error={terms === undefined ? model.error : committee.error}
     act={isNew ? t("join.take") : t("join.takePart")}

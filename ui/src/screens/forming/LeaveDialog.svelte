@@ -4,6 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Dialog from "../../components/Dialog.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import { changeIn } from "../../model/key-shares";
   import { isOrganizer } from "./words";
 
@@ -18,12 +19,14 @@
     onleave,
   }: { forming: Forming; busy: boolean; onclose: () => void; onleave: () => void } = $props();
 
+  const { ownComputers } = useApp();
+
   /** Whether the user's existing keys may already have been split, so that the others could have a working cluster. */
   const mayHaveSplit = $derived(forming.old_history !== undefined && forming.stage !== "inviting");
 
   const texts = $derived.by(() => {
     if (forming.stage === "ceremony") {
-      return { title: t("leave.ceremony"), text: t("leave.ceremonyText"), act: t("leave.stop") };
+      return { title: t("leave.ceremony"), text: ownComputers.t("leave.ceremonyText"), act: t("leave.stop") };
     }
     if (changeIn(forming) !== null && isOrganizer(forming)) {
       return { title: t("leave.change"), text: t("leave.changeText"), act: t("leave.endChange") };
@@ -31,7 +34,7 @@
     if (isOrganizer(forming)) {
       return { title: t("leave.organizer"), text: t("leave.organizerText"), act: t("leave.giveUp") };
     }
-    return { title: t("leave.participant"), text: t("leave.participantText"), act: t("leave.leave") };
+    return { title: t("leave.participant"), text: ownComputers.t("leave.participantText"), act: t("leave.leave") };
   });
 </script>
 

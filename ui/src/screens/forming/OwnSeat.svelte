@@ -13,14 +13,14 @@
    */
   let { own, children }: { own: OwnSeatInput; children?: Snippet } = $props();
 
-  const { node } = useApp();
+  const { node, ownComputers } = useApp();
 </script>
 
 <div class={{ pair: children !== undefined }}>
   <TextField
     required
-    label={t("forming.nickname")}
-    hint={t("forming.nicknameHint")}
+    label={ownComputers.t("forming.nickname")}
+    hint={ownComputers.t("forming.nicknameHint")}
     autocomplete="nickname"
     bind:value={own.nickname}
   />

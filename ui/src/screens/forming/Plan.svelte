@@ -293,7 +293,9 @@
           {page === "money" ? t("plan.make") : t("setup.next")}
         </Button>
         {#if page !== "you"}<Back onclick={back} />{/if}
-        <p {id} class="small muted line" role="status">{missing ?? (page === "money" ? t("plan.next") : "")}</p>
+        <p {id} class="small muted line" role="status">
+          {missing ?? (page === "money" ? app.ownComputers.t("plan.next") : "")}
+        </p>
       </Footer>
     </Form>
   </Question>

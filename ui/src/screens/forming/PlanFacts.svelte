@@ -4,6 +4,7 @@
   import Facts from "../../components/Facts.svelte";
   import HexValue from "../../components/HexValue.svelte";
   import { count, t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import { amountIn, stakesIn } from "../../model/currency";
   import Controller from "../controller/Controller.svelte";
   import Parts from "../shared/Parts.svelte";
@@ -17,6 +18,8 @@
    * existing cluster. Turn off `warns` if the page already shows the plan's warnings.
    */
   let { plan, isChange = false, warns = true }: { plan: ClusterPlan; isChange?: boolean; warns?: boolean } = $props();
+
+  const { ownComputers } = useApp();
 
   /** The most withdrawal addresses to look up the owners of. Each takes several requests to the execution client. */
   const MAX_CONTROLLERS = 4;
@@ -45,7 +48,7 @@
     { term: t("operators.title"), value: t("forming.threshold", { needed: neededOnline, operators: plan.operators }) },
     {
       term: t("forming.stake"),
-      value: t(plan.shared === undefined ? stakeMessageKey : "shared.planning.stake", {
+      value: ownComputers.t(plan.shared === undefined ? stakeMessageKey : "shared.planning.stake", {
         validators: count("validators", plan.validators),
         each: plan.compounding ? t("forming.compounds", stakeRange) : stakeRange.least,
         total,
@@ -59,7 +62,7 @@
             gloss: t("gloss.withdrawalAddress"),
             value: plan.withdrawal_address,
             copy: plan.withdrawal_address,
-            note: t(plan.shared === undefined ? "forming.owner" : "shared.sendNothing"),
+            note: ownComputers.t(plan.shared === undefined ? "forming.owner" : "shared.sendNothing"),
           },
         ]),
     // A changed cluster keeps its current fee recipient, which may differ from the one in its cluster lock.

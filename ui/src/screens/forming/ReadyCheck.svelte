@@ -4,6 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
   import OldHistory from "../existing/OldHistory.svelte";
   import RemoveKeys from "../existing/RemoveKeys.svelte";
@@ -19,6 +20,8 @@
    * validator client, and choosing that client's signing history (slashing protection database).
    */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
+
+  const { ownComputers } = useApp();
 
   const id = $props.id();
   const ownSeat = $derived(forming.seats.find((seat) => seat.number === forming.me));
@@ -66,7 +69,7 @@
     }
     if (awaitedSeats.length > 0) return t("readyCheck.awaited", { names: awaitedNames });
     if (lacksHistory) return t("split.needsHistory");
-    return forming.me === 1 ? t("readyCheck.allReady") : t("readyCheck.organizerBegins");
+    return forming.me === 1 ? ownComputers.t("readyCheck.allReady") : ownComputers.t("readyCheck.organizerBegins");
   });
 
   const mayBegin = $derived(
@@ -118,7 +121,7 @@
           disabled={model.busy}
           onclick={() => void model.act("set_ready", { ready: !ready })}
         >
-          {ready ? t("readyCheck.notReady") : isRetry ? t("readyCheck.tryAgain") : t("readyCheck.ready")}
+          {ready ? t("readyCheck.notReady") : isRetry ? ownComputers.t("readyCheck.tryAgain") : t("readyCheck.ready")}
         </Button>
       {:else if splitsOwnKeys && !areKeysRemoved}
         <Button kind="first" disabled={model.busy || !mayBegin} describedby={id} onclick={() => void openRemoval()}>

@@ -11,6 +11,8 @@ export class OwnSeatInput {
   listen = $state("");
   address = $state("");
   relay = $state("");
+  /** The name to use if neither the user nor the node's settings have one. */
+  suggestion = $state("");
   /** `null` until the user edits the name, so that the name in the node's settings is the default. */
   #nickname = $state<string | null>(null);
   readonly #settings: SettingsModel;
@@ -35,7 +37,7 @@ export class OwnSeatInput {
   }
 
   get nickname(): string {
-    return this.#nickname ?? this.#settings.reply?.settings.nickname ?? "";
+    return this.#nickname ?? textIn(this.#settings.reply?.settings.nickname ?? "") ?? this.suggestion;
   }
 
   set nickname(nickname: string) {
@@ -70,7 +72,7 @@ export class OwnSeatInput {
 
   /** A message about what's still missing, or `null` if the input is complete. */
   get missing(): string | null {
-    return this.nickname.trim() === "" ? t("forming.needsNickname") : null;
+    return this.nickname.trim() === "" ? this.#app.ownComputers.t("forming.needsNickname") : null;
   }
 
   get seat(): OwnSeat {

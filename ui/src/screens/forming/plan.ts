@@ -66,15 +66,19 @@ export function mayInvite(text: string): boolean {
   return normalized.includes(INVITATION) || /https:\/\/.*#\d+\./.test(normalized);
 }
 
-/** Lists the seats as an invited user sees them. The only known names are the organizer's (seat 1) and their own. */
+/**
+ * Lists the seats as an invited user sees them. The only known names are the organizer's (seat 1) and their own. `own`
+ * lists the seats of the user's computers.
+ */
 export function invitedSeats(
   { plan, committee, organiser: organizer, seat }: InviteReply,
   name: string,
+  own: readonly number[] = [],
 ): PlannedSeat[] {
   return Array.from({ length: plan.operators }, (_, index): PlannedSeat => {
     if (index + 1 === seat) return { kind: "me", name };
     if (committee?.seats[index] === "professional") return { kind: "professional" };
-    return { kind: "friend", name: index === 0 ? organizer : "" };
+    return { kind: own.includes(index + 1) ? "own" : "friend", name: index === 0 ? organizer : "" };
   });
 }
 

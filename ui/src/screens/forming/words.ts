@@ -50,11 +50,11 @@ export function guestsOf(forming: Forming): { number: number; name: string }[] {
   return guests.map((seat) => ({ number: seat.number, name: seatName(seat, forming.me) }));
 }
 
-/** Describes the current stage of the setup in a sentence. */
-export function stageSentence({ stage, seats }: Forming): string {
+/** Describes the current stage of the setup in a sentence. `say` looks up the text. */
+export function stageSentence({ stage, seats }: Forming, say = t): string {
   return stage === "inviting" && seats.every((seat) => seat.taken)
-    ? t("forming.stage.drawing")
-    : t(`forming.stage.${stage}`);
+    ? say("forming.stage.drawing")
+    : say(`forming.stage.${stage}`);
 }
 
 /** Returns the operators who didn't respond in the last key ceremony. Older nodes don't report `silent`. */

@@ -7,6 +7,7 @@
   import { amendDraft } from "../../model/draft.svelte";
   import { hasGloas } from "../../model/forks";
   import { Query } from "../../model/query.svelte";
+  import { needed } from "../forming/plan";
   import Back from "./Back.svelte";
   import Question from "./Question.svelte";
   import SeatChoice from "./SeatChoice.svelte";
@@ -32,7 +33,16 @@
     if (node.connected) void query.ask({ seats });
   });
 
+  /** The screens for a cluster with SSV operators only know about friends. */
+  const mixesWithSsv = $derived(ownComputers.planned.length > 0 && seats.includes("professional"));
+  const ownTrust = $derived.by(() => {
+    const { company, count: own } = ownComputers;
+    if (company === "friends") return null;
+    return t(`seatPlan.${company}Trust`, { own, seats: seats.length, needed: needed(seats.length) });
+  });
+
   const protocol = $derived.by(() => {
+    if (mixesWithSsv) return null;
     if (query.answer.kind === "done") return query.answer.reply.protocol;
     // An older node doesn't have this command, and can only form Obol clusters.
     return query.error?.code === "unknown_command" && !seats.includes("professional") ? "obol" : null;
@@ -52,7 +62,7 @@
 <Question title={t("start.ask.who")} sentence={t("seatPlan.text")}>
   <div class="stack gap-2">
     <SeatChoice {offersCharon} />
-    {#if !isPractice}<p class="small muted">
+    {#if !isPractice && ownComputers.planned.length === 0}<p class="small muted">
         {offersCharon
           ? t("seatPlan.professionals")
           : `${t("seatPlan.ssvOperators")} ${t("charon.noSeat", { network })}`}
@@ -60,9 +70,12 @@
   </div>
   <div class="stack sticks step-footer">
     <div {id} class="stack gap-2" aria-live="polite">
-      {#if query.error === null && query.latest !== null}
-        <p>{query.latest.cost}</p>
-        <p>{query.latest.trust}</p>
+      {#if mixesWithSsv}
+        <p>{t("seatPlan.ownWithSsv")}</p>
+      {:else if query.error === null && query.latest !== null}
+        {#if ownComputers.company !== "own"}<p>{query.latest.cost}</p>{/if}
+        {#if ownTrust !== null}<p>{ownTrust}</p>{/if}
+        {#if ownComputers.company !== "own"}<p>{query.latest.trust}</p>{/if}
       {:else if protocol === null}
         <ErrorCard error={query.error} />
       {/if}

@@ -284,7 +284,7 @@ mod tests {
                 Routes { router: pinhole(), ..plain() },
                 ReachWay::Untested,
                 vec![PINHOLE, HOME],
-                "for friends without IPv6",
+                "for nodes without IPv6",
             ),
             (
                 "pinhole for IPv6, tested",

@@ -1,0 +1,72 @@
+import { describe, expect, test } from "vitest";
+
+import { ADDRESS, isAt, nameCluster, press, skipComputer } from "./setup";
+import { eventually, within } from "./window";
+
+describe("a staker with computers of their own", () => {
+  test("fills every seat with them, and is never told to call anyone", () =>
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await press(page, "Start", /^A new validator/, "Next", "Use my own computers", "Use these seats");
+      await nameCluster(page, "Attic");
+      await page.getByLabel("Withdrawal address").fill(ADDRESS);
+      await press(page, "Save the plan");
+      await skipComputer(page);
+      await isAt(page, "Add your other computers");
+
+      await press(page, "Add a computer to seat 2");
+      const dialog = page.getByRole("dialog");
+      const copy = dialog.getByRole("button", { name: "Copy command" });
+      await dialog.getByLabel("Beacon node URL for that computer").fill("attic");
+      await dialog.getByText("Enter a URL such as").waitFor();
+      expect(await copy.getAttribute("aria-disabled")).toBe("true");
+      await dialog.getByLabel("Beacon node URL for that computer").fill("http://attic:5052");
+      await copy.click();
+      await eventually(async () => {
+        const copied = await page.evaluate(() => navigator.clipboard.readText());
+        expect(copied).toMatch(/'http:\/\/attic:5052' && hearth cluster join 'hearth:\/\/join\/1\/seat2/);
+      });
+      await page.keyboard.press("Escape");
+
+      for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
+      await isAt(page, "Compare the words on each computer");
+      expect(await page.innerText("main")).not.toMatch(/friend|phone call|\bcall\b/i);
+      await press(page, "They match");
+      for (let beat = 0; beat < 14; beat += 1) await window.advance(1_000);
+      await page.getByText("All of your computers are ready.").waitFor();
+      await press(page, "Start the key ceremony");
+      await page.getByText("Keep all of your computers on.").waitFor();
+      for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
+      await page.getByText("Next, test a backup of each computer").waitFor();
+    }));
+
+  test("picks a saved server, which shows the plan before it takes the seat", () =>
+    within({ scenario: "own:inviting", at: "/forming" }, async ({ page }) => {
+      await press(page, "Add a computer to seat 3");
+      await page.getByRole("dialog").getByRole("button", { name: "sam@cupboard", exact: true }).click();
+      await page.waitForURL(/#\/join\/1\/seat3/);
+    }));
+
+  test("confirms their own invitation, instead of saying that they know its sender", () =>
+    within({ scenario: "own:empty", at: "/join/1/friends" }, async ({ page }) => {
+      await page.getByText("I created this invitation myself").waitFor();
+      expect(await page.getByRole("button", { name: "Take this seat" }).getAttribute("aria-disabled")).toBe("true");
+    }));
+
+  test("can say on a second computer's app that the invitation is their own", () =>
+    within({ scenario: "empty", at: "/join/1/friends" }, async ({ page }) => {
+      await press(page, "I created this invitation on another computer");
+      await page.getByText("I created this invitation myself").waitFor();
+    }));
+
+  test("can give a seat to a friend after all", () =>
+    within({ scenario: "own:inviting", at: "/forming" }, async ({ page }) => {
+      await press(page, "Add a computer to seat 3");
+      await page.getByText("Other options", { exact: true }).click();
+      await page.getByRole("button", { name: "Invite a friend instead" }).click();
+      await page.getByRole("button", { name: "Copy message" }).waitFor();
+      await page.keyboard.press("Escape");
+      await isAt(page, "Fill the seats");
+      await page.getByRole("button", { name: "Add a computer to seat 4" }).waitFor();
+    }));
+});

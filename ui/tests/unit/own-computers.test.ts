@@ -1,0 +1,61 @@
+import type { ClusterView } from "$api";
+import { expect, test } from "vitest";
+
+import { PLAN } from "../../src/backend/fake/forming";
+import { OwnSeats } from "../../src/model/own-computers.svelte";
+import type { PageStorage } from "../../src/model/storage";
+import { OWN_OR_FRIEND, seatsIn, takersIn } from "../../src/screens/setup/seats";
+
+function storageWith(stored: string | null = null): PageStorage {
+  let text = stored;
+  return { getItem: () => text, setItem: (_, value) => (text = value), removeItem: () => (text = null) };
+}
+
+function cluster(id: string, name = PLAN.name): Pick<ClusterView, "id" | "name" | "seats"> {
+  return { id, name, seats: [1, 2, 3, 4].map((number) => ({ number })) as ClusterView["seats"] };
+}
+
+test("the node sees an own computer as a friend", () => {
+  expect(seatsIn("me,own,friend,own")).toEqual(["me", "friend", "friend", "friend"]);
+});
+
+test("a larger cluster only gets more own computers if all seats were the user's", () => {
+  expect(takersIn("me,own,own", 4)).toEqual(["me", "own", "own", "own"]);
+  expect(takersIn("me,own,friend", 4)).toEqual(["me", "own", "friend", "friend"]);
+  expect(takersIn("professional,own,charon", 3, OWN_OR_FRIEND)).toEqual(["me", "own", "friend"]);
+});
+
+test("own seats survive closing the app, and only apply to their plan and to those seats", () => {
+  const storage = storageWith();
+  new OwnSeats(storage).mark(PLAN, [3, 7]);
+  const seats = new OwnSeats(storage);
+
+  expect(seats.inPlan(PLAN, 1)).toEqual([1, 3]);
+  expect(seats.inPlan(PLAN, 3)).toEqual([1, 3]);
+  expect(seats.inPlan(PLAN, 2)).toEqual([2]);
+  expect(seats.inPlan({ ...PLAN, withdrawal_address: `0x${"1".repeat(40)}` }, 3)).toEqual([3]);
+});
+
+test("planning again with friends forgets the abandoned plan", () => {
+  const seats = new OwnSeats(storageWith());
+  seats.mark(PLAN, [2, 3, 4]);
+  seats.mark(PLAN, []);
+  expect(seats.inPlan(PLAN, 1)).toEqual([1]);
+});
+
+test("a cluster is found by its name until its id is known", () => {
+  const seats = new OwnSeats(storageWith());
+  seats.mark(PLAN, [2]);
+  expect(seats.inCluster(cluster("0x01"))).toEqual([1, 2]);
+  expect(seats.inCluster(cluster("0x01", "Other"))).toEqual([]);
+
+  seats.markFormed(PLAN, "0x01");
+  expect(seats.inCluster(cluster("0x01"))).toEqual([1, 2]);
+  expect(seats.inCluster(cluster("0x02"))).toEqual([]);
+  expect(seats.inPlan(PLAN, 1, "0x01")).toEqual([1, 2]);
+  expect(seats.inPlan(PLAN, 1)).toEqual([1]);
+});
+
+test.each(["", "{}", "[null]", '[{"seats":"all"}]'])("damaged storage %j marks no seats", (stored) => {
+  expect(new OwnSeats(storageWith(stored)).inPlan(PLAN, 1)).toEqual([1]);
+});
