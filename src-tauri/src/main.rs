@@ -47,6 +47,7 @@ mod practice;
 mod program;
 mod report;
 mod rpc;
+mod seat_command;
 mod server;
 mod shown_node;
 mod supervise;

@@ -20,6 +20,7 @@ use crate::named_files::NamedFiles;
 use crate::node_connection::{Endpoint, LocalNode, NodeConnection};
 use crate::opener::{open_address, open_settings, show_file};
 use crate::report::{CollectedReport, read_stopped_node_log};
+use crate::seat_command::seat_command;
 use crate::shown_node::{ShownNode, leave_practice, real_node_id, start_practice};
 use crate::wallet::{WalletHandle, parse, save_text};
 use crate::web_page::open_page;
@@ -134,6 +135,7 @@ async fn handle_for_real_node(
         "app_save_transaction" => {
             app.state::<WalletHandle>().save(app, request).await.inspect(allow_showing)
         }
+        "app_seat_command" => seat_command(&parse(request)?).map(|built| json!(built)),
         "app_save_text" => save_text(app, request).await.inspect(allow_showing),
         _ => match &server {
             Some(server) => server.handle_command(app, command, request).await,
