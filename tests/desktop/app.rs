@@ -270,6 +270,7 @@ impl AppSession {
         self.fill("Cluster name", "Sunday hearth").await;
         self.expect("Next", async || self.enter("Next").await).await;
         self.fill("Withdrawal address", address).await;
+        self.press("Next").await;
         self.press("Save the plan").await;
         self.skip_to_lobby().await;
     }

@@ -39,7 +39,8 @@ impl Person {
         self.app.fill("Cluster name", "Sunday hearth").await;
         self.finish("plan", "Next").await;
         self.click(&button("Use the practice wallet")).await;
-        self.finish("address", last_button).await;
+        self.finish("address", "Next").await;
+        self.finish("risks", last_button).await;
     }
 
     async fn invite(&self) {

@@ -68,7 +68,8 @@ impl Person {
         self.finish("plan", "Next").await;
         self.click("//label[contains(., 'All of us, shared')]").await;
         self.click(&button("Use the practice wallets")).await;
-        self.finish("members", "Save the plan").await;
+        self.finish("members", "Next").await;
+        self.finish("risks", "Save the plan").await;
     }
 
     /// The practice friends verify their wallets on their own, and pay once this member has paid.

@@ -161,7 +161,7 @@ async fn split(life: &mut Life, owner: &mut Owner) {
         &["fill", "Listen on", &address(0)],
     ]);
     owner.does(&[&["press", "Next"], &["fill", "Cluster name", "Family"], &["press", "Next"]]);
-    owner.does(&[&["press", "Save the plan"], &["press", "Later"]]);
+    owner.does(&[&["press", "Next"], &["press", "Save the plan"], &["press", "Later"]]);
     owner.does(&[&["open", "/forming"], &["see", "The plan"]]);
     let links = forming(life, 0).await.seats.into_iter().filter_map(|seat| seat.link);
     for (operator, link) in (1..).zip(links) {

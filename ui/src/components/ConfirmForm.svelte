@@ -21,6 +21,7 @@
     error,
     act,
     onact,
+    notice,
     children,
   }: {
     title?: string;
@@ -40,6 +41,8 @@
     act: string;
     /** Called only while the statement is ticked. */
     onact: () => void;
+    /** Something to read before confirming. It stays in view with the button. */
+    notice?: Snippet;
     /** Input fields. */
     children: Snippet;
   } = $props();
@@ -52,6 +55,7 @@
   <Form>
     {@render children()}
     <div class="stack gap-2 sticks">
+      {@render notice?.()}
       <Confirmation
         text={statement}
         {describedby}
@@ -72,3 +76,10 @@
     </div>
   </Form>
 </Card>
+
+<style>
+  /* These controls are always in view. Cancel the page's scroll padding, so that focusing them doesn't scroll. */
+  .sticks :global(:is(input, button)) {
+    scroll-margin-bottom: -7rem;
+  }
+</style>

@@ -13,7 +13,7 @@
   } = $props();
 </script>
 
-<span class={{ key: isValidatorKey(value) }}>
+<span class={{ key: isValidatorKey(value), copyable: copyAs !== undefined }}>
   <span class="hex">
     {#each groupsOf(value) as group, position (position)}<span>{group}</span>{/each}
   </span>{#if copyAs !== undefined}<Copy text={value} what={copyAs} />{/if}
@@ -36,6 +36,15 @@
   .hex > :last-child {
     margin-inline-end: 0;
   }
+  /* The button stays beside the value. Its padding may overhang, so that it doesn't make an address wrap. */
+  .copyable {
+    display: inline-flex;
+    align-items: center;
+  }
+  .copyable > :global(button) {
+    flex: none;
+    margin-inline-end: -0.5rem;
+  }
   .key {
     display: flex;
     align-items: center;
@@ -47,8 +56,5 @@
   }
   .key > .hex > :first-child {
     margin-inline-start: -2.75ch;
-  }
-  .key > :global(button) {
-    flex: none;
   }
 </style>

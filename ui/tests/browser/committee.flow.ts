@@ -55,7 +55,8 @@ async function planTerms(window: Window): Promise<void> {
   await window.page.getByLabel("Cluster name").fill("Family");
   await answer(window, "Name your cluster", "Next");
   await window.page.getByLabel("Withdrawal address").fill(ADDRESS);
-  await answer(window, "Where should the money go?", "Save the plan");
+  await answer(window, "Where should the money go?", "Next");
+  await answer(window, "Know the risks", "Save the plan");
   await skipBootAndPhone(window.page);
 }
 
@@ -162,6 +163,7 @@ describe("a plan by seats", () => {
       await skipBootAndPhone(page);
       await makeKey(window);
       await page.getByRole("heading", { name: "Compare words with Sam" }).waitFor();
+      await window.unfold("Risks");
       await page.getByText("2 professional operators who collude can get the validator slashed").waitFor();
       expect(await ringLevels(page), "no answer is shown before the own one").not.toContain("agreed");
       await answer(window, "Call your friend", "They match");
@@ -218,7 +220,7 @@ describe("a plan by seats", () => {
       await press(page, "Use these seats");
       await planUpToMoney(page, "Family");
       await page.getByLabel("Withdrawal address").fill(ADDRESS);
-      await press(page, "Save the plan");
+      await press(page, "Next", "Save the plan");
       await skipComputer(page);
       await press(page, "Invite a professional", "Copy message with commands");
       await page.getByRole("dialog", { name: "Seat 5" }).waitFor();

@@ -6,7 +6,7 @@ import { planUpToMoney, press, skipComputer } from "./setup";
 import { within, type Window } from "./window";
 
 async function createInvitations({ page }: Window): Promise<void> {
-  await press(page, "Save the plan");
+  await press(page, "Next", "Save the plan");
   await skipComputer(page);
   await page.getByText("The plan", { exact: true }).click();
 }
@@ -26,10 +26,10 @@ describe("the owner of a validator", () => {
       await page.getByRole("button", { name: "Next" }).click();
       await planUpToMoney(page, "Family");
 
-      const save = page.getByRole("button", { name: "Save the plan" });
-      expect(await save.getAttribute("aria-disabled")).toBe("true");
+      const next = page.getByRole("button", { name: "Next" });
+      expect(await next.getAttribute("aria-disabled")).toBe("true");
       await page.getByLabel("Fee recipient").fill("0x52908400098527886E0F7030069857D2E4169EE7");
-      await save.click();
+      await press(page, "Next", "Save the plan");
       expect(await window.asked("plan_cluster")).toBe(1);
     }));
 
@@ -104,7 +104,7 @@ describe("the owner of a validator", () => {
       expect((await page.innerText("main")) + (await address.inputValue())).not.toContain("1BeAed");
       await address.fill("0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359");
       await page.getByText("This validator has a different withdrawal address.").waitFor();
-      expect(await page.getByRole("button", { name: "Save the plan" }).getAttribute("aria-disabled")).toBe("true");
+      expect(await page.getByRole("button", { name: "Next" }).getAttribute("aria-disabled")).toBe("true");
       await address.fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
       await createInvitations(window);
       await page.getByText(/1 validator \(32 ETH to 2048 ETH, compounding/).waitFor();

@@ -9,10 +9,10 @@ describe("an operator of a new cluster", () => {
       const { page } = window;
       await press(page, "Start", /^A new validator/, "Next", "Use these seats");
       await nameCluster(page, "Sunday hearth");
-      const make = page.locator("button:has-text('Save the plan')");
-      expect(await make.getAttribute("aria-disabled"), "the address is missing").toBe("true");
+      const next = page.locator("button:has-text('Next')");
+      expect(await next.getAttribute("aria-disabled"), "the address is missing").toBe("true");
       await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      await make.click();
+      await press(page, "Next", "Save the plan");
       await skipComputer(page);
       await page.waitForSelector("h1:has-text('Invite your friends')");
       expect(await ringLevels(page)).toEqual(["taken", "free", "free", "free"]);
@@ -188,9 +188,9 @@ describe("an operator of a new cluster", () => {
       const link = page.getByLabel("Link", { exact: true });
       await link.fill("hearth://join/1/friends");
       await page.waitForSelector("h1:has-text('Sam has invited you')");
-      expect(await page.locator("[role=note]").count()).toBe(0);
+      expect(await page.locator("[role=note], .standsOut").count()).toBe(0);
       await link.fill("hearth://join/1/weak");
-      await page.waitForSelector("[role=note]:has-text('With a 2-of-4 threshold')");
+      await page.waitForSelector(".standsOut:visible:has-text('With a 2-of-4 threshold')");
     }));
 
   test("cannot take a seat with an invalid invitation", () =>

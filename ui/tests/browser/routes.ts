@@ -197,6 +197,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "move-in", at: "/move-in" },
   { name: "join", at: "/join", scenario: "empty" },
   { name: "join-preview", at: `/join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`, scenario: "empty" },
+  { name: "join-split", at: "/join/1/split-of-three", scenario: "empty" },
   { name: "join-place", at: "/join/1/friends", scenario: "new" },
   {
     name: "committee-plan",

@@ -43,11 +43,12 @@ async function organize(window: Window): Promise<void> {
   // Each question has the focus in its field.
   await page.getByLabel("Cluster name").and(page.locator(":focus")).fill("Family");
   await accept(window, "Next");
-  const save = page.getByRole("button", { name: "Save the plan" });
-  const placeBefore = await save.boundingBox();
+  const next = page.getByRole("button", { name: "Next" });
+  const placeBefore = await next.boundingBox();
   await page.getByLabel("Withdrawal address").fill(ADDRESS);
   await page.getByText("This is a regular account").waitFor();
-  expect(await save.boundingBox(), "the button stays in place").toEqual(placeBefore);
+  expect(await next.boundingBox(), "the button stays in place").toEqual(placeBefore);
+  await accept(window, "Next");
   await accept(window, "Save the plan");
 }
 
@@ -148,7 +149,7 @@ describe("a person in the guided setup", () => {
       await page.getByRole("radio", { name: "mainnet" }).check();
       await press(page, "Next");
       await page.getByLabel("Withdrawal address").fill(ADDRESS);
-      await press(page, "Save the plan", "Set them up for me");
+      await press(page, "Next", "Save the plan", "Set them up for me");
       await page.getByText("Geth and Prysm for mainnet").waitFor();
     }));
 
@@ -242,7 +243,7 @@ describe("a person in the guided setup", () => {
       await page.getByText("Send transaction fees").click();
       await page.getByLabel("Fee recipient").fill("Maya");
       await page.getByText("Send transaction fees").click();
-      await press(page, "Save the plan");
+      await press(page, "Next", "Save the plan");
       await page.getByText("Invalid fee recipient").waitFor();
       await page.getByLabel("Fee recipient").waitFor();
     }));

@@ -43,6 +43,9 @@ describe("a member of a shared stake", () => {
       await page.getByLabel("Friend 2's contribution").fill("6");
       expect(await foldFaults(window, "text=Total: 32 ETH")).toEqual([]);
       await page.keyboard.press("Enter");
+      await page.getByText("Any 3 of these 4 wallets can take all the money").waitFor();
+      expect(await foldFaults(window, undefined)).toEqual([]);
+      await press(page, "Save the plan");
       await window.unfold("The plan");
       expect(await page.locator("[aria-label=Members] strong").allInnerTexts()).toEqual([
         "10 ETH (you)",

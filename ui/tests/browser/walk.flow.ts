@@ -154,7 +154,7 @@ test.runIf(program !== undefined)(
       for (const answer of ["Next", "Use these seats"]) await press(sam, answer);
       await nameCluster(sam.page, "Family");
       await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
-      await press(sam, "Save the plan");
+      for (const answer of ["Next", "Save the plan"]) await press(sam, answer);
       await skipComputer(sam.page);
       for (const friend of [maya, priya, tomas]) await invite(sam, friend.number, friend);
       await sees(tomas, "Your beacon node is on hoodi, but this cluster needs hearth-test.");

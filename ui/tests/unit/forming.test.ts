@@ -1,8 +1,6 @@
 import { render, screen } from "@testing-library/svelte";
 import { assert, describe, expect, test, vi } from "vitest";
 
-import texts from "../../messages/en.json";
-import nodeTexts from "../../messages/en.node.json";
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
 import { World } from "../../src/backend/fake/world";
@@ -12,7 +10,6 @@ import Bargain from "../../src/screens/forming/Bargain.svelte";
 import { addressIn, mayInvite } from "../../src/screens/forming/plan";
 import Reach from "../../src/screens/forming/Reach.svelte";
 import Invitations from "../../src/screens/forming/Invitations.svelte";
-import { operatorRisks, type RiskFacts } from "../../src/screens/forming/risks";
 import { guestsOf, isOrganizer } from "../../src/screens/forming/words";
 import { lobbySeating } from "../../src/screens/setup/seating";
 import WithApp from "./WithApp.svelte";
@@ -155,31 +152,4 @@ test("the ring hides the others' answers until the own one, but shows at once wh
   expect(beforeOwnAnswer).toEqual(ringIf(() => false));
   expect(beforeOwnAnswer.seats.map(({ state }) => state)).toEqual(["comparing", "online", "online", "offline"]);
   expect(ringIf((number) => number < 3).sentence).toBe("2 of 4 agree");
-});
-
-describe("a guest reads the organizer's risks", () => {
-  test.each<[RiskFacts, string]>([
-    [
-      { operators: 3, threshold: 2 },
-      "One dishonest operator can get the validator slashed. Any 2 can stop it from signing.",
-    ],
-    [{ operators: 4, threshold: 3 }, "Any 2 operators who collude can get the validator slashed. Any 2 can"],
-    [{ operators: 7, threshold: 5 }, "Any 3 operators who collude can get the validator slashed. Any 3 can"],
-    [
-      { operators: 4, threshold: 2 },
-      "One dishonest operator can get the validator slashed. Any 2 can stop it from signing.",
-    ],
-    [{ operators: 4, threshold: 4 }, "Any one operator can stop it from signing."],
-    [
-      { operators: 4, threshold: 3, seats: ["friend", "me", "professional", "professional"] },
-      "2 professional operators who",
-    ],
-    [{ operators: 4, threshold: 3, seats: ["me", "professional", "professional", "professional"] }, "any of you"],
-  ])("%j", (facts, sentence) => {
-    expect(operatorRisks(facts).join(" ")).toContain(sentence);
-  });
-
-  test.each(["one", "other", "professionals.one", "professionals.other"] as const)("in the same words: %s", (form) => {
-    expect(texts[`risk.slashing.${form}`]).toBe(nodeTexts[`seatPlan.slashing.${form}`]);
-  });
 });

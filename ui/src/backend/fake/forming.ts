@@ -277,7 +277,9 @@ export class FakeForming {
       throw refusal("This isn't a Hearth invitation. Invitation links start with hearth://join/1/.");
     }
     const obstacle = link.includes("expired") ? "the invitation has expired. Ask the organizer for a new one" : null;
-    const plan = link.includes("weak") ? { ...PLAN, threshold: 2, threshold_warning: WEAK } : PLAN;
+    let plan = link.includes("weak") ? { ...PLAN, threshold: 2, threshold_warning: WEAK } : PLAN;
+    if (link.includes("split-of-three"))
+      plan = { ...PLAN, operators: 3, threshold: 2, split: [`0x${"a6".repeat(48)}`] };
     return {
       link,
       organiser: "Sam",

@@ -1,11 +1,13 @@
 <script lang="ts">
   import type { CommitteeTerms } from "$api";
 
+  import Disclosure from "../../components/Disclosure.svelte";
   import Facts from "../../components/Facts.svelte";
   import { count, t } from "../../lib/messages";
   import { stakesIn } from "../../model/currency";
-  import OperatorRisks from "../forming/OperatorRisks.svelte";
   import { needed } from "../forming/plan";
+  import RiskList from "../forming/RiskList.svelte";
+  import { committeeRiskFacts } from "../forming/risks";
   import RealMoney from "../RealMoney.svelte";
 
   /** Shows the plan of an SSV committee, which the user and their friends all agree to, along with its risks. */
@@ -27,11 +29,11 @@
 
 <div class="stack gap-2">
   <RealMoney test={!isMainnet} />
-  <div class="small">
-    <p>{count("committee.terms", professionalCount, { seats: seats.length, needed: threshold })}</p>
-    <OperatorRisks operators={seats.length} {threshold} {seats} />
-  </div>
+  <p class="small">{count("committee.terms", professionalCount, { seats: seats.length, needed: threshold })}</p>
   <Facts layout="rows" {facts} />
+  <div class="small">
+    <Disclosure title={t("risk.title")}><RiskList compact facts={committeeRiskFacts(terms)} /></Disclosure>
+  </div>
 </div>
 
 <style>

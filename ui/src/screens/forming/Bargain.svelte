@@ -5,7 +5,6 @@
   import { bytes } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { isChange } from "../../model/key-shares";
-  import OperatorRisks from "./OperatorRisks.svelte";
   import { isSameAddress, lidoOf, severalAddresses } from "./plan";
 
   /**
@@ -40,10 +39,7 @@
     {/if}
   </dd>
   <dt>{t("join.risk")}</dt>
-  <dd>
-    {t("join.onlyDeposit")}
-    <OperatorRisks operators={plan.operators} threshold={plan.threshold} seats={committee?.seats} />
-  </dd>
+  <dd>{t("join.onlyDeposit")}</dd>
 </dl>
 
 <style>

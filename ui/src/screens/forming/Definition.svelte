@@ -7,6 +7,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import Busy from "./Busy.svelte";
+  import IpNotice from "./IpNotice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
   import Requirements from "./Requirements.svelte";
@@ -38,6 +39,7 @@
       <Form>
         <p>{t("definition.text")}</p>
         <OwnSeat {own} />
+        <IpNotice before="seat" />
         <ErrorCard error={model.error} />
         <SubmitButton
           kind="first"

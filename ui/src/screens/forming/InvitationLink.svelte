@@ -5,6 +5,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import InvitationCode from "./InvitationCode.svelte";
+  import IpNotice from "./IpNotice.svelte";
 
   /**
    * The part of an invitation dialog that shows the link, with buttons to copy it and a QR code. In a practice run
@@ -44,6 +45,7 @@
 
 <code class="box">{link}</code>
 {#if app.practice === "rehearsal"}<p>{t("demo.inviteAll")}</p>{/if}
+<IpNotice before="link" />
 <div class="buttons gap-2">
   {#if app.practice === "rehearsal"}
     <Button kind="first" onclick={sendInPractice}>{t("demo.invite")}</Button>

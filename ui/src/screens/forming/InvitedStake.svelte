@@ -5,9 +5,8 @@
   import { t } from "../../lib/messages";
   import Parts from "../shared/Parts.svelte";
   import { rowsOf } from "../shared/planned";
-  import OperatorRisks from "./OperatorRisks.svelte";
 
-  /** What an invitation to a shared stake means: the needs, each member's part and the risks. */
+  /** What an invitation to a shared stake means: the needs, and each member's part. */
   let {
     invite,
     shared,
@@ -26,4 +25,3 @@
   {disk === undefined ? "" : t("shared.invitedDisk", { size: bytes(disk) })}
 </p>
 <Parts members={rowsOf(shared)} own={wallet} />
-<div class="small"><OperatorRisks operators={plan.operators} threshold={plan.threshold} /></div>

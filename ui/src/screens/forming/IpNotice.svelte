@@ -8,10 +8,7 @@
   let { before, ssv = false }: { before: "link" | "seat"; ssv?: boolean } = $props();
 </script>
 
-<p class="small">
-  {t(`ipNotice.${before}`)}
-  {#if ssv}{t("ipNotice.ssv")}{/if}
-</p>
+<p class="small">{t(before === "seat" && ssv ? "ipNotice.ssv" : `ipNotice.${before}`)}</p>
 
 <style>
   p {

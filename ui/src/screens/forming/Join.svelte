@@ -16,7 +16,6 @@
   import Controller from "../controller/Controller.svelte";
   import PlaceNote from "../server/PlaceNote.svelte";
   import { screenAfter } from "../setup/path";
-  import Risk from "../shared/Risk.svelte";
   import Bargain from "./Bargain.svelte";
   import Busy from "./Busy.svelte";
   import ClaimInvitation from "./ClaimInvitation.svelte";
@@ -24,11 +23,14 @@
   import InvitationInput from "./InvitationInput.svelte";
   import InvitationPlace from "./InvitationPlace.svelte";
   import InvitedStake from "./InvitedStake.svelte";
+  import IpNotice from "./IpNotice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
   import { addressIn, invitedSeats, mayInvite } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
   import Requirements from "./Requirements.svelte";
+  import RiskList from "./RiskList.svelte";
+  import { committeeRiskFacts, riskFactsOf } from "./risks";
   import { nameIn } from "./words";
 
   /**
@@ -180,6 +182,10 @@
 
 {#snippet invitation(invite: InviteReply)}
   {@const { plan, obstacle } = invite}
+  {@const riskFacts =
+    terms === undefined
+      ? { ...riskFactsOf(plan, app.ownComputers.count), sharedRisk: shared?.risk, isChange: !isNew }
+      : committeeRiskFacts(terms)}
   {#if isNew}
     <Moment compact {title}><PlaceNote /></Moment>
   {/if}
@@ -193,14 +199,16 @@
   <PlanWarnings {plan} />
   {#if shared === undefined}
     <Controller onlyWarning address={plan.withdrawal_address} network={plan.network} />
-  {:else}
-    <div id={risksId}><Risk risk={shared.risk} /></div>
   {/if}
 
   {#if obstacle !== null}
     <p role="alert"><strong>{t("join.obstacle", { obstacle })}</strong></p>
   {:else}
-    {#if isNew}{@render newcomerFacts(invite)}{/if}
+    {#if isNew}<Requirements network={plan.network} isSplit={plan.split.length > 0} />{/if}
+    <div id={risksId} class="stack gap-2">
+      {#if isNew}{@render newcomerFacts(invite)}{/if}
+      <RiskList compact facts={riskFacts} />
+    </div>
     {@render seatForm()}
   {/if}
 
@@ -209,9 +217,8 @@
 {/snippet}
 
 {#snippet newcomerFacts(invite: InviteReply)}
-  <Requirements network={invite.plan.network} isSplit={invite.plan.split.length > 0} />
   {#if shared === undefined}
-    <div id={risksId}><Bargain {invite} /></div>
+    <Bargain {invite} />
   {:else}
     <InvitedStake {invite} {shared} {wallet} />
   {/if}
@@ -229,6 +236,9 @@
     act={isNew ? t("join.take") : t("join.takePart")}
     onact={() => void takeSeat()}
   >
+    {#snippet notice()}
+      {#if isNew}<IpNotice before="seat" ssv={terms !== undefined} />{/if}
+    {/snippet}
     {#if shared === undefined}
       <OwnSeat {own} />
     {:else}

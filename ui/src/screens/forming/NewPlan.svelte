@@ -92,11 +92,18 @@
     <PlanField label={t("plan.source")}>
       <Segmented
         legend={t("plan.source")}
-        options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))}
+        options={sources.map((value) => ({
+          value,
+          label: app.ownComputers.t(`plan.source.${value}`),
+        }))}
         value={source}
         onchange={(value) => (input.draft.source = value)}
       />
-      <p class="small">{t(`plan.takes.${source}`, { threshold: needed(input.operators) })}</p>
+      <p class="small">
+        {app.ownComputers.t(`plan.takes.${source}`, {
+          threshold: needed(input.operators),
+        })}
+      </p>
     </PlanField>
     {#if source === "shared"}
       {#if sharedStakeObstacle === null}

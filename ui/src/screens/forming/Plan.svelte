@@ -23,11 +23,14 @@
   import Question from "../setup/Question.svelte";
   import { OWN_OR_FRIEND, takersIn } from "../setup/seats";
   import Busy from "./Busy.svelte";
+  import IpNotice from "./IpNotice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { needed, type PlanTerms } from "./plan";
   import type { PlanInput } from "./plan-input.svelte";
   import PlanField from "./PlanField.svelte";
   import Requirements from "./Requirements.svelte";
+  import RiskList from "./RiskList.svelte";
+  import { draftSharedRisk, type RiskFacts } from "./risks";
 
   type Props = {
     /** What the user has entered, which is saved as a draft. */
@@ -56,9 +59,9 @@
   };
 
   /**
-   * The form that every kind of cluster plan is built on. It has three pages: the user's name ("you"), the cluster's
-   * name, network and size ("cluster"), and the stake and its addresses ("money"). The parent supplies the fields that
-   * are specific to its kind of plan.
+   * The form that every kind of cluster plan is built on. It has four pages: the user's name ("you"), the cluster's
+   * name, network and size ("cluster"), the stake and its addresses ("money"), and the "risks" that follow from all
+   * that. The parent supplies the fields that are specific to its kind of plan.
    */
   let {
     input,
@@ -94,7 +97,7 @@
     })),
   );
 
-  const PAGES = ["you", "cluster", "money"] as const;
+  const PAGES = ["you", "cluster", "money", "risks"] as const;
   type Page = (typeof PAGES)[number];
 
   const page = $derived(PAGES.find((known) => known === draft.reached) ?? "you");
@@ -111,6 +114,19 @@
   let showsFeeRecipient = $state(draft.fees !== "");
 
   const threshold = $derived(needed(operators));
+
+  /** How many of the seats are the user's own computers, including this one. */
+  const ownSeats = $derived(
+    committee === undefined ? 1 + app.ownComputers.planned.filter((seat) => seat <= operators).length : 1,
+  );
+  const riskFacts: RiskFacts = $derived({
+    operators,
+    threshold,
+    seats: terms.seats,
+    own: ownSeats,
+    splitBy: split === undefined ? undefined : "user",
+    sharedRisk: shared === undefined ? undefined : draftSharedRisk(operators),
+  });
 
   /** What's still missing on this page or an earlier one, or `null` if the user can continue. */
   const missing = $derived.by(() => {
@@ -137,15 +153,16 @@
   const rejectedField = $derived(submitter.error?.field);
 
   async function next(): Promise<void> {
-    if (page === "money") return submitPlan();
+    if (page === "risks") return submitPlan();
     submitter.error = null;
     if (page === "you") await own.keepName();
-    draft.reached = page === "you" ? "cluster" : "money";
+    draft.reached = PAGES[PAGES.indexOf(page) + 1] ?? page;
   }
 
   function back(): void {
     const cameFromSeats = draft.origin === "start" && app.router.route.name !== "existing";
-    if (page === "money") draft.reached = "cluster";
+    if (page === "risks") draft.reached = "money";
+    else if (page === "money") draft.reached = "cluster";
     else if (cameFromSeats) app.router.go({ name: "start", question: "who" });
     else draft.reached = "you";
   }
@@ -198,8 +215,8 @@
   <Busy name={model.unfinished.plan.name} />
 {:else}
   <Question
-    title={t(`plan.ask.${page}`)}
-    sentence={sentence ?? (page === "cluster" ? t("requirements.all") : undefined)}
+    title={app.ownComputers.t(`plan.ask.${page}`)}
+    sentence={sentence ?? (page === "cluster" ? app.ownComputers.t("requirements.all") : undefined)}
   >
     <Form>
       {#if page === "you"}
@@ -211,15 +228,15 @@
         {@render networkField?.()}
         {@render fieldError("network")}
         <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
-        <PlanField label={t("plan.operators")}>
+        <PlanField label={app.ownComputers.t("plan.operators")}>
           {@render operatorsField()}
           <p class="small muted">
-            {t("plan.needed", {
+            {app.ownComputers.t("plan.needed", {
               needed: threshold,
               operators,
               away: count("forming.mayBeOffline", operators - threshold),
             })}
-            {#if operators === 3}{t("plan.three")}{/if}
+            {#if operators === 3}{t(ownSeats > 1 ? "plan.three.own" : "plan.three")}{/if}
           </p>
         </PlanField>
         {@render fieldError("operators")}
@@ -236,6 +253,9 @@
           </Disclosure>
         {/if}
         {@render fieldError("validators")}
+      {:else if page === "risks"}
+        <RiskList facts={riskFacts} />
+        {#if ownSeats < operators}<IpNotice before="seat" ssv={terms.seats?.includes("me") ?? false} />{/if}
       {:else if shared !== undefined}
         {@render sourceField?.()}
         {@render fieldError("withdrawal_address")}
@@ -256,7 +276,7 @@
         {/if}
         {@render fieldError("withdrawal_address")}
         {#if asksAddress}<p class="small muted">
-            {committee === undefined ? t("plan.moneyText", { threshold }) : t("ssv.new.money", { threshold })}
+            {committee === undefined ? t("plan.moneyText") : t("ssv.new.money", { threshold })}
           </p>{/if}
         {#if address !== null}<Controller {address} {network} {wantsSafe} />{/if}
         {#if committee !== undefined}
@@ -290,11 +310,11 @@
           describedby={id}
           onclick={() => void next()}
         >
-          {page === "money" ? t("plan.make") : t("setup.next")}
+          {page === "risks" ? t("plan.make") : t("setup.next")}
         </Button>
         {#if page !== "you"}<Back onclick={back} />{/if}
         <p {id} class="small muted line" role="status">
-          {missing ?? (page === "money" ? app.ownComputers.t("plan.next") : "")}
+          {missing ?? (page === "risks" ? app.ownComputers.t("plan.next") : "")}
         </p>
       </Footer>
     </Form>

@@ -1,6 +1,7 @@
 <script lang="ts">
   import type { ClusterPlan } from "$api";
 
+  import Disclosure from "../../components/Disclosure.svelte";
   import Facts from "../../components/Facts.svelte";
   import HexValue from "../../components/HexValue.svelte";
   import { count, t } from "../../lib/messages";
@@ -9,17 +10,22 @@
   import Controller from "../controller/Controller.svelte";
   import Parts from "../shared/Parts.svelte";
   import { rowsOf } from "../shared/planned";
-  import OperatorRisks from "./OperatorRisks.svelte";
   import { lidoOf, needed, severalAddresses, splitOf } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
+  import RiskList from "./RiskList.svelte";
+  import { riskFactsOf } from "./risks";
 
   /**
    * Shows a cluster's plan to an operator who is about to agree to it. `isChange` is set if the plan changes an
-   * existing cluster. Turn off `warns` if the page already shows the plan's warnings.
+   * existing cluster. Turn off `warns` if the page already shows the plan's warnings and risks.
    */
   let { plan, isChange = false, warns = true }: { plan: ClusterPlan; isChange?: boolean; warns?: boolean } = $props();
 
-  const { ownComputers } = useApp();
+  const { ownComputers, newCluster } = useApp();
+  const riskFacts = $derived({ ...riskFactsOf(plan, ownComputers.count), isChange });
+
+  /** A change, or a plan that was made outside Hearth, has had no earlier page with its risks. */
+  const areRisksNew = $derived(isChange || (newCluster.forming?.record ?? null) !== null);
 
   /** The most withdrawal addresses to look up the owners of. Each takes several requests to the execution client. */
   const MAX_CONTROLLERS = 4;
@@ -53,6 +59,7 @@
         each: plan.compounding ? t("forming.compounds", stakeRange) : stakeRange.least,
         total,
       }),
+      ...(splitKeys.length > 0 && { note: t("forming.noDeposit") }),
     },
     ...(multipleAddresses.length > 0
       ? []
@@ -82,7 +89,7 @@
 
 <div class="stack gap-2">
   {#if warns}<PlanWarnings {plan} />{/if}
-  <div class="small"><OperatorRisks operators={plan.operators} threshold={plan.threshold} /></div>
+  {#if warns && areRisksNew}<RiskList compact facts={riskFacts} />{/if}
   <Facts layout="rows" {facts} />
   {#if plan.shared !== undefined}
     <Parts members={rowsOf(plan.shared)} own={plan.shared.own_wallet} isWhole={plan.shared.own_wallet !== null} />
@@ -100,6 +107,9 @@
     </div>
   {:else}
     <Controller address={plan.withdrawal_address} network={plan.network} />
+  {/if}
+  {#if warns && !areRisksNew}
+    <div class="small"><Disclosure title={t("risk.title")}><RiskList compact facts={riskFacts} /></Disclosure></div>
   {/if}
 </div>
 

@@ -1,25 +1,18 @@
 <script lang="ts">
   import type { ClusterPlan } from "$api";
 
-  import { count, t } from "../../lib/messages";
+  import { t } from "../../lib/messages";
   import RealMoney from "../RealMoney.svelte";
-  import { severalAddresses, splitOf } from "./plan";
+  import { severalAddresses } from "./plan";
 
-  /**
-   * Warns about anything unusual in a cluster's plan: its threshold, its withdrawal addresses, or that it splits
-   * existing keys.
-   */
+  /** Warns about what to check in a cluster's plan: its network and its withdrawal addresses. */
   let { plan }: { plan: ClusterPlan } = $props();
 
-  const splitKeys = $derived(splitOf(plan));
   const addressCount = $derived(severalAddresses(plan).length);
   const warnings = $derived(
-    [
-      plan.threshold_warning,
-      plan.address_warning,
-      splitKeys.length > 0 && count("split.plan", splitKeys.length),
-      addressCount > 0 && t("forming.withdrawals", { n: addressCount }),
-    ].filter((warning) => typeof warning === "string"),
+    [plan.address_warning, addressCount > 0 && t("forming.withdrawals", { n: addressCount })].filter(
+      (warning) => typeof warning === "string",
+    ),
   );
 </script>
 

@@ -5,7 +5,7 @@ import { OwnSeatInput } from "./own-seat.svelte";
 /** What the user has entered in the form for planning a cluster. All kinds of plans share one saved draft. */
 export class PlanInput {
   draft = $state({
-    /** The current page of the form: "you", "cluster" or "money". */
+    /** The current page of the form: "you", "cluster", "money" or "risks". */
     reached: "you",
     /** "start" if the user chose their name and the seats on separate screens before this form. */
     origin: "",
