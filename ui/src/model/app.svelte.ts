@@ -23,6 +23,7 @@ import { Toasts } from "./toasts.svelte";
 import { Validators } from "./validators.svelte";
 import { verdictOn, type Verdict } from "./verdict";
 import { tasksIn } from "./verdict/tasks";
+import { WithdrawalOwners } from "./withdrawal-owner.svelte";
 
 /** The state that all screens share. Components get it by calling `useApp()`. */
 export class App {
@@ -39,6 +40,8 @@ export class App {
   readonly newCluster: FormingModel;
   /** Which seats are the user's own computers. */
   readonly ownComputers: OwnComputers;
+  /** Whether each cluster's withdrawal address is the user's. */
+  readonly withdrawalOwners: WithdrawalOwners;
   /** The SSV committee that this node has planned or joined, if any. */
   readonly committee: CommitteeModel;
   readonly validators: Validators;
@@ -75,6 +78,7 @@ export class App {
       forming: this.newCluster.unfinished,
       asksAwake,
       asks: !this.demo,
+      ownerOf: (cluster) => this.withdrawalOwners.of(cluster),
     });
   });
 
@@ -96,6 +100,7 @@ export class App {
     this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
     this.ownComputers = new OwnComputers(this);
+    this.withdrawalOwners = new WithdrawalOwners(this.storage, this.ownComputers.seats);
     this.committee = new CommitteeModel(backend);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);

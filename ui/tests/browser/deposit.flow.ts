@@ -1,9 +1,55 @@
 import { describe, expect, test } from "vitest";
 
 import { typeWordsBack } from "./backup";
+import { isAt, press } from "./setup";
 import { within } from "./window";
 
+describe("a guest at the deposit", () => {
+  test("is asked once whose the address is, and then waits", () =>
+    within({ scenario: "deposit-guest", at: "/deposit" }, async ({ page }) => {
+      await isAt(page, "Who makes the deposit?");
+      expect(await page.innerText("main")).toContain("Is the withdrawal address 0x5aAe…eAed yours?");
+      await press(page, "No, it's someone else's");
+      await isAt(page, "Waiting for the deposit");
+      await page.reload();
+      await isAt(page, "Waiting for the deposit");
+      expect(await page.locator("main button.first:visible").count()).toBe(0);
+
+      await page.getByRole("link", { name: "Home", exact: true }).click();
+      await page.getByRole("main").getByText("Waiting for the deposit.").waitFor();
+      expect(await page.innerText("main")).not.toContain("Make the deposit");
+    }));
+
+  test("can still deposit for the owner, or change the answer", () =>
+    within({ scenario: "deposit-guest", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      await press(page, "No, it's someone else's");
+      await window.unfold("Deposit for its owner");
+      await page.getByRole("button", { name: "Use a Safe or another account" }).waitFor();
+      expect(await page.getByRole("button", { name: "Deposit with your wallet" }).count()).toBe(0);
+
+      await press(page, "It's my address", "Deposit with your wallet");
+      await page.getByRole("dialog").getByText("Validator key").waitFor();
+      expect(await page.getByRole("dialog").innerText()).not.toContain("Your wallet");
+      await page.keyboard.press("Escape");
+      await press(page, "The withdrawal address isn't mine");
+      await isAt(page, "Waiting for the deposit");
+    }));
+});
+
 describe("the payer of a deposit", () => {
+  test("compares the key with another of their own computers, and isn't told to call anyone", () =>
+    within({ scenario: "server:deposit-guest", at: "/deposit" }, async ({ page }) => {
+      await page.evaluate(() => {
+        const marked = { name: "Sunday Supper", operators: 4, seats: [1, 2, 3, 4], cluster: null };
+        localStorage.setItem("hearth.own-computers", JSON.stringify([marked]));
+      });
+      await page.reload();
+      await press(page, "Deposit with your wallet");
+      await page.getByText("another of your computers, and compare every digit of the validator key").waitFor();
+      expect(await page.innerText("body")).not.toMatch(/\bcall\b|One of you/i);
+    }));
+
   test("overrides the fork check only after accepting its risk, and is warned again", () =>
     within({ scenario: "deposit-fork", at: "/deposit" }, async ({ page }) => {
       await page.click("summary:has-text('Override this check')");
@@ -11,7 +57,9 @@ describe("the payer of a deposit", () => {
       expect(await accept.getAttribute("aria-disabled")).toBe("true");
       await page.click("text=the validator may never work");
       await accept.click();
+      await page.getByRole("main").getByText("Izar").waitFor();
       await page.getByRole("button", { name: "Deposit with your wallet" }).click();
+      await page.getByRole("dialog").getByText("More details").click();
       await page.getByRole("dialog").getByText("Izar").waitFor();
       await page.getByRole("dialog").getByText("Too few operators support it").waitFor();
     }));
@@ -22,6 +70,7 @@ describe("the payer of a deposit", () => {
       await page.click("summary:has-text('Override this check')");
       await page.click("text=not every operator is ready");
       await page.getByRole("button", { name: "Accept the risk" }).click();
+      await page.getByRole("dialog").getByText("More details").click();
       await page.getByRole("dialog").getByText("Izar").waitFor();
     }));
 

@@ -19,7 +19,7 @@ describe("a person who practices", () => {
 
   test("sees no values that a real wallet could send", () =>
     within({ scenario: "rehearsal:deposit-ready", at: "/deposit" }, async ({ page }) => {
-      await press(page, "Deposit with your wallet");
+      await press(page, "Yes, it's mine", "Deposit with your wallet");
       await page.getByText("Confirm in the practice wallet").waitFor();
       expect(await page.innerText("dialog")).toMatch(/^Practice run, no real ETH/);
       // The validator's key is there to be compared, and is no transaction.

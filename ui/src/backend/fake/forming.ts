@@ -82,7 +82,7 @@ export const PLAN: ClusterPlan = {
 export const RELAY_LEARNS =
   "A relay can see your computers' IP addresses, which cluster they belong to, and when they connect. It can't read their messages.";
 export const OPERATORS_SEE =
-  "The other operators can see your node's version, alerts, checks and backup status, but no addresses or amounts. After a missed duty, they can also see the timing of each step.";
+  "The other operators can see your node's version, alerts, checks and backup status. After a missed duty, they can also see the timing of each step.";
 export const DIRECT: Reachability = {
   way: "direct",
   found: "Other nodes can reach you directly.",

@@ -457,6 +457,9 @@ export const SCENARIOS = {
     for (const cluster of world.clusters)
       cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
   },
+  "deposit-guest": (world: World) => {
+    SCENARIOS["deposit-ready"](world);
+  },
   "deposit-fork": (world: World) => {
     SCENARIOS["deposit-ready"](world);
     world.failsForkCheck = true;

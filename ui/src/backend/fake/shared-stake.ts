@@ -441,8 +441,11 @@ export class FakeSharedStake implements SharedStakeShell {
         duration: isMessage ? texts["shared.duration.signed"].replace("{threshold}", "3") : "About a minute",
         block_ms: 60_000,
         permanent: true,
-        warnings: kind === "pay" || kind === "deposit" ? [texts["stake.warning.izar"]] : [],
-        background: isMessage ? ["A Ledger needs Blind signing."] : [],
+        warnings: [],
+        background: [
+          ...(isMessage ? ["A Ledger needs Blind signing."] : []),
+          ...(kind === "pay" || kind === "deposit" ? [texts["stake.warning.izar"]] : []),
+        ],
       },
       transfers: each === 0 ? [] : transfers(each),
       ...(!isMessage && { fee_wei: FEE_WEI }),

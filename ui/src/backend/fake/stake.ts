@@ -119,10 +119,11 @@ export class FakeStake {
       throw refused(
         "Don't deposit. The stake would go to a different address from the one you pasted. If your address is right, the plan or the validator is wrong.",
       );
+    const planRisks = [];
     if (order.kind === "deposit" && cluster?.depositStep?.kind !== "rest") {
       if (this.world.failsForkCheck && order.overrides?.includes("fork") !== true) throw refused(FORK_RISK);
       if (this.world.failsForkCheck) warnings.push(FORK_RISK);
-      warnings.push(texts["stake.warning.izar"]);
+      planRisks.push(texts["stake.warning.izar"]);
     }
     if (order.kind === "force_exit")
       warnings.push(
@@ -131,8 +132,8 @@ export class FakeStake {
     const reply = {
       title: titleOf(order),
       effects: effectsOf(order),
-      sheet: sheetOf(order, warnings),
-      warnings,
+      sheet: sheetOf(order, warnings, planRisks),
+      warnings: [...warnings, ...planRisks],
       hash: JSON.stringify(order),
       request: null,
       transaction: null,
@@ -332,11 +333,11 @@ function effectsOf({ kind, validator, amount, target, proof }: Order): string[] 
   }[kind];
 }
 
-function sheetOf(order: Order, warnings: string[]): TransactionSheet {
+function sheetOf(order: Order, warnings: string[], planRisks: string[]): TransactionSheet {
   const { kind, validator, amount, target } = order;
   const { from: sender, to: contract } = transactionOf(order, false);
   const money = amountIn("hoodi", amount ?? ETH);
-  const wallet = { name: "Your wallet", address: sender };
+  const wallet = { name: sender === null ? "Your wallet" : "Withdrawal address", address: sender };
   const own = { name: `Validator ${validator}`, address: null };
   const owner = { name: "Withdrawal address", address: ADDRESS };
   const payment = { amount: money, from: wallet, to: { name: "Deposit contract", address: contract } };
@@ -370,7 +371,7 @@ function sheetOf(order: Order, warnings: string[]): TransactionSheet {
       parts.from === own
         ? [...warnings, `Only the withdrawal address can send this. Connect the wallet that controls ${ADDRESS}.`]
         : warnings,
-    background,
+    background: [...background, ...planRisks],
   };
 }
 

@@ -18,6 +18,7 @@ import { missingNote, missingOperators } from "../share";
 import { ssvRemedy } from "../ssv-alerts";
 import type { KnownValidator } from "../validator-names";
 import type { Action, Task } from "../verdict";
+import type { Owner } from "../withdrawal-owner.svelte";
 import { operatorWaits } from "../words";
 import { scheduledMs } from "./activation";
 import { deriveTasks } from "./earlier-node";
@@ -36,10 +37,12 @@ export type Known = {
   asksAwake: boolean;
   /** Whether to prompt the user for answers and backups. The demo doesn't need them. */
   asks: boolean;
+  /** Who owns a cluster's withdrawal address. Without this, it counts as the user's. */
+  ownerOf?: (cluster: ClusterView) => Owner;
 };
 
-/** The fields of a task that the UI adds. */
-type Details = Pick<Task, "more" | "about" | "actions">;
+/** The fields of a task that the UI adds. It only replaces the rank and text for what the node can't know. */
+type Details = Pick<Task, "more" | "about" | "actions"> & Partial<Pick<Task, "rank" | "text">>;
 
 const NO_DETAILS: Details = { actions: [] };
 
@@ -104,10 +107,14 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
     case "old_shares":
       return { ...linkToClusterPage(t("paused.see"), "shares"), about: "backup" };
     case "deposit": {
+      const owner = cluster === undefined ? "user" : (known.ownerOf?.(cluster) ?? "user");
+      if (owner === "other")
+        return { ...linkToClusterPage(t("activation.see"), "deposit"), rank: "note", text: t("activation.waiting") };
+
       // The beacon node doesn't report pending deposits, so a deposit could take weeks to show up.
       const isBlind = cluster?.deposit.step.kind === "first" && cluster.deposit.step.blind;
       return {
-        ...linkToClusterPage(t("deposit.title"), "deposit"),
+        ...linkToClusterPage(t(owner === "user" ? "deposit.title" : "activation.see"), "deposit"),
         ...(isBlind ? { more: t("activation.seen") } : {}),
       };
     }

@@ -10,23 +10,28 @@
   import Words from "../forming/Words.svelte";
   import { hasBackup, isSame, needsConfirmation } from "./deposit";
   import Operators from "./Operators.svelte";
-  import { chainSummary, chainWord } from "./progress";
+  import { chainSummary, chainWord, ownChainWord } from "./progress";
 
   /**
    * The checklist that must be complete before anyone deposits: every operator has tested a backup, has the same
    * cluster lock, and has a synced node.
    *
    * `backup` says whether this operator has tested a backup. `words` are derived from the cluster lock, so that
-   * operators can compare it by reading them aloud.
+   * operators can compare it by reading them aloud. `isAllOwn` is set if all seats are the user's computers.
    */
-  let { cluster, backup, words }: { cluster: ClusterView; backup: boolean; words: string[] } = $props();
+  let {
+    cluster,
+    backup,
+    words,
+    isAllOwn = false,
+  }: { cluster: ClusterView; backup: boolean; words: string[]; isAllOwn?: boolean } = $props();
 </script>
 
 <ol>
   <li>
     {@render statusIcon(backup && cluster.seats.every(hasBackup))}
     <div>
-      <strong>{t("deposit.backup")}</strong>
+      <strong>{t(isAllOwn ? "deposit.backup.own" : "deposit.backup")}</strong>
       {#if !backup}<p>
           {t("deposit.backupText")} <a href={href({ name: "keys", cluster: cluster.id })}>{t("formed.backupGo")}</a>
         </p>{/if}
@@ -36,7 +41,7 @@
   <li>
     {@render statusIcon(cluster.seats.every(isSame))}
     <div>
-      <strong>{t("deposit.same")}</strong>
+      <strong>{t(isAllOwn ? "deposit.same.own" : "deposit.same")}</strong>
       <Operators {cluster} about="lock" />
       {#if cluster.seats.some(needsConfirmation)}
         <div>
@@ -46,7 +51,7 @@
       {/if}
       <!-- Only Hearth shows these words, so they can't be compared with an operator who runs other software. -->
       {#if cluster.seats.some((seat) => needsConfirmation(seat) && seat.lock !== "not_reported")}
-        <p>{t("clusterWords.text")}</p>
+        <p>{t(isAllOwn ? "clusterWords.text.own" : "clusterWords.text")}</p>
         <Words {words} label={t("clusterWords.label")} />
       {/if}
     </div>
@@ -57,7 +62,7 @@
       <strong>{chainSummary(cluster)}</strong>
       {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p>
           <strong>{operatorTitle(seat)}</strong>
-          {chainWord(seat)}
+          {isAllOwn ? ownChainWord(seat) : chainWord(seat)}
         </p>{/each}
     </div>
   </li>

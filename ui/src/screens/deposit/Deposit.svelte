@@ -24,6 +24,7 @@
   import StakeDialog from "../stake/StakeDialog.svelte";
   import Wait from "../stake/Wait.svelte";
   import ValidatorName from "../validators/ValidatorName.svelte";
+  import AddressOwner from "./AddressOwner.svelte";
   import Conditions from "./Conditions.svelte";
   import { areSent, fileFor, hasBackup, isSame, neededDeposits, overriding, pendingDeposits, totalOf } from "./deposit";
   import Deposited from "./Deposited.svelte";
@@ -100,10 +101,28 @@
   const isChecklistComplete = $derived(allHaveBackups && allHaveSameLock && allNodesReady);
 
   const isSent = $derived(step.kind === "settling" || ("amount" in step && areSent(pending, step.validators)));
+
+  /** Whether all seats are the user's, so that the texts talk about computers. */
+  const isAllOwn = $derived(app.ownComputers.countIn(cluster) >= cluster.seats.length);
+
+  /** Who owns the withdrawal address. That only matters while a deposit is due, and the user hasn't begun one. */
+  const isOwnerRelevant = $derived("amount" in step && lidoUrl === null && !isPending);
+  const owner = $derived(isOwnerRelevant ? app.withdrawalOwners.of(cluster) : "user");
+
+  const title = $derived.by(() => {
+    if (lidoUrl !== null) return t("lido.heading");
+    if (isSent) return t("deposit.onItsWay");
+    const known = app.withdrawalOwners.of(cluster);
+    if (isPending || known === "user") return t("deposit.title");
+    return t(known === "other" ? "deposit.title.waiting" : "deposit.title.ask");
+  });
   const sentence = $derived.by(() => {
     if (step.kind === "elsewhere") return t("activation.elsewhere");
     if (lidoUrl !== null) return t("lido.sentence");
-    return isSent ? undefined : t(step.kind === "rest" ? "deposit.arrived" : "deposit.sentence");
+    if (isSent) return undefined;
+    if (owner === "other") return t("deposit.waiting");
+    if (step.kind === "rest") return t("deposit.arrived");
+    return t(isAllOwn ? "deposit.sentence.own" : "deposit.sentence");
   });
 
   /** The deposited amount as text. It's only shown until activation, after which the balance differs from it. */
@@ -117,6 +136,7 @@
 
 {#snippet conditions()}<Conditions
     {cluster}
+    {isAllOwn}
     backup={hasOwnBackup}
     words={clusterQuery.latest?.cluster_words ?? []}
   />{/snippet}
@@ -124,7 +144,7 @@
 {#if step.kind === "vanished"}
   <Head title={t("deposit.vanished")} />
 {:else if step.kind !== "complete"}
-  <Head title={lidoUrl !== null ? t("lido.heading") : isSent ? t("deposit.onItsWay") : t("deposit.title")} {sentence} />
+  <Head {title} {sentence} />
 {/if}
 <div class="stack gap-4 deposit">
   <ErrorCard error={depositQuery.error} onretry={load} />
@@ -144,7 +164,7 @@
           <dt>{t("deposit.planned")}</dt>
           <dd><HexValue value={step.planned} /></dd>
         </dl>
-        <p>{t("deposit.elsewhereWhy")}</p>
+        <p>{t(isAllOwn ? "deposit.elsewhereWhy.own" : "deposit.elsewhereWhy")}</p>
       </div>
     </Card>
   {:else if step.kind === "vanished"}
@@ -199,7 +219,10 @@
           {#if step.kind === "first" && step.whole}
             <p>
               <strong>
-                {t("deposit.wholeText", { threshold: signaturesNeeded(cluster), amount: formatAmount(step.amount) })}
+                {t(isAllOwn ? "deposit.wholeText.own" : "deposit.wholeText", {
+                  threshold: signaturesNeeded(cluster),
+                  amount: formatAmount(step.amount),
+                })}
               </strong>
             </p>
           {/if}
@@ -210,7 +233,19 @@
 
           <RealMoney test={!reply.real_money} />
           <PassphraseCheck {cluster}>
-            <MakeDeposit {cluster} ready={isChecklistComplete} onorder={(chosen) => (order = chosen)} />
+            <AddressOwner
+              {cluster}
+              {owner}
+              canChange={isOwnerRelevant && !isAllOwn}
+              addresses={depositsToMake.map((deposit) => deposit.withdrawal_address)}
+            >
+              <MakeDeposit
+                {cluster}
+                ready={isChecklistComplete}
+                isOwner={owner === "user"}
+                onorder={(chosen) => (order = chosen)}
+              />
+            </AddressOwner>
           </PassphraseCheck>
           <p class="small muted">
             {t(reply.real_money ? "forming.realMoney" : "forming.testMoney", { network: reply.network })}
@@ -221,7 +256,7 @@
     {#if isChecklistComplete}
       <Disclosure title={t("deposit.checklist")}>{@render conditions()}</Disclosure>
     {:else}
-      <Card quiet title={t("deposit.before")}>{@render conditions()}</Card>
+      <Card quiet title={t(isAllOwn ? "deposit.before.own" : "deposit.before")}>{@render conditions()}</Card>
     {/if}
     {#if lidoUrl === null}
       <Disclosure title={count("deposit.keys", step.validators)} open={step.validators < cluster.validators}>

@@ -19,14 +19,27 @@
    * To prevent duplicate deposits, operators announce to each other that they're making one. If another operator has
    * done so, the user has to confirm that they've called that operator before they can pay.
    */
-  let { cluster, ready, onorder }: { cluster: ClusterView; ready: boolean; onorder: (order: DepositOrder) => void } =
-    $props();
+  let {
+    cluster,
+    ready,
+    isOwner,
+    onorder,
+  }: {
+    cluster: ClusterView;
+    ready: boolean;
+    /** Whether the withdrawal address is the user's. */
+    isOwner: boolean;
+    onorder: (order: DepositOrder) => void;
+  } = $props();
 
   const app = useApp();
   const announceQuery = new Query(app.backend, "announce_deposit");
   const announced = $derived(announcements(cluster));
   const pending = $derived(pendingDeposits(app.node.view, app.validators.all, cluster.id));
   const isAnnouncedByOther = $derived(announced.others.length > 0);
+  const ownSeats = $derived(app.ownComputers.seats.inCluster(cluster));
+  /** Whether the user began the announced deposit themselves, on another of their computers. */
+  const isFromOwnComputer = $derived(announced.others.every(({ word }) => ownSeats.includes(word.seat)));
   let hasCalled = $state(false);
 
   const formatTime = (ms: number): string => when(ms, app.node.nowMs);
@@ -45,7 +58,7 @@
           </strong>
         </p>
       {/each}
-      <p>{t("deposit.call")}</p>
+      <p>{t(isFromOwnComputer ? "deposit.call.own" : "deposit.call")}</p>
     </div>
   {/if}
   {#if announced.mine !== null && pending.length === 0}
@@ -58,11 +71,16 @@
     <ErrorCard error={announceQuery.error} />
   {/if}
   {#if ready}
-    {#if isAnnouncedByOther}<Confirmation text={t("deposit.called")} bind:checked={hasCalled} />{/if}
+    {#if isAnnouncedByOther}<Confirmation
+        text={t(isFromOwnComputer ? "deposit.called.own" : "deposit.called")}
+        bind:checked={hasCalled}
+      />{/if}
     {#key JSON.stringify(cluster.deposit.step)}
       <Payment
         cluster={cluster.id}
         {pending}
+        {isOwner}
+        isFirst={cluster.deposit.step.kind === "first"}
         disabled={isAnnouncedByOther && !hasCalled}
         onchoose={(chosen) => {
           onorder({ ...chosen, anyway: isAnnouncedByOther });

@@ -16,7 +16,11 @@
    */
   let { cluster, about }: { cluster: ClusterView; about: "lock" | "backup" } = $props();
 
-  const confirmQuery = new Query(useApp().backend, "confirm_operator");
+  const { backend, ownComputers } = useApp();
+  const confirmQuery = new Query(backend, "confirm_operator");
+  const ownSeats = $derived(ownComputers.seats.inCluster(cluster));
+  const lockText = (seat: OperatorStatus): string =>
+    ownSeats.includes(seat.number) && needsConfirmation(seat) ? t("lock.state.own") : lockWord(seat);
   const stateOf = (seat: OperatorStatus): string => (about === "lock" ? seat.lock : backupOf(seat));
   const unprovenSeats = $derived(
     cluster.seats.filter((seat) => !seat.me && !["proven", "tested"].includes(stateOf(seat))),
@@ -39,7 +43,7 @@
     <p>
       <strong>{name}</strong>
       {about === "lock" || backup === "tested"
-        ? lockWord(seat)
+        ? lockText(seat)
         : t(`backup.state.${backup}`, { name: operatorName(seat) })}
     </p>
     {#if about === "lock" ? needsConfirmation(seat) : backup === "not_reported"}

@@ -7,7 +7,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import type { DepositOrder } from "../stake/order.svelte";
+  import type { DepositOrder, PaymentWay } from "../stake/order.svelte";
   import Requests from "../stake/Requests.svelte";
   import { overriding, waysOf } from "./deposit";
   import OverrideCheck from "./OverrideCheck.svelte";
@@ -20,6 +20,8 @@
     cluster = null,
     keyshares = null,
     pending,
+    isOwner = true,
+    isFirst = true,
     disabled = false,
     onchoose,
   }: {
@@ -28,6 +30,10 @@
     keyshares?: string | null;
     /** Earlier deposits that aren't final yet. */
     pending: readonly FollowedRequest[];
+    /** Whether the withdrawal address is the user's, so that they can pay from it. */
+    isOwner?: boolean;
+    /** Whether this is the validators' first deposit. */
+    isFirst?: boolean;
     disabled?: boolean;
     onchoose: (order: DepositOrder) => void;
   } = $props();
@@ -51,6 +57,11 @@
   /** The result of the check. "manager" means that the deposit goes through an Obol Validator Manager contract. */
   const verdict = $derived(checkQuery.answer.kind === "done" ? checkQuery.answer.reply : null);
 
+  function isOffered(way: PaymentWay): boolean {
+    if (way === "sender") return isOwner;
+    return way !== "launchpad" || practice === null;
+  }
+
   /** A refusal that can't be overridden is shown as a wait, not as a warning, while other deposits are pending. */
   const isWaiting = $derived(verdict?.kind === "refuse" && verdict.overridable === undefined && pendingCount > 0);
 </script>
@@ -64,7 +75,7 @@
     {/if}
     {#if verdict.kind === "pay" || verdict.kind === "manager"}
       {@const { validator } = verdict.next}
-      {@const ways = waysOf(verdict).filter((way) => practice === null || way !== "launchpad")}
+      {@const ways = waysOf(verdict).filter(isOffered)}
       <p>{ways.includes("sender") ? t("pay.fromAddress") : t("pay.pasteFirst")}</p>
       <!-- The best way gets the primary button in a row of its own. Any others share a second row. -->
       {#each [ways.slice(0, 1), ways.slice(1)].filter((row) => row.length > 0) as row, position (position)}
@@ -83,6 +94,8 @@
           {/each}
         </div>
       {/each}
+      <!-- The payer may never have seen the plan's risks, for example if the cluster was imported. -->
+      {#if isFirst}<p class="small">{t("risk.izar")}</p>{/if}
     {/if}
   {/if}
   {#if pending.length > 0}<Requests requests={pending} />{/if}

@@ -36,6 +36,12 @@ export function chainWord(seat: OperatorStatus): string {
   return t(`chainCheck.state.${seat.chain}`, { name: operatorName(seat) });
 }
 
+/** Like `chainWord`, but for one of the user's own computers, where there's nobody to ask. */
+export function ownChainWord(seat: OperatorStatus): string {
+  if (seat.chain === "offline") return t("chainCheck.own.offline");
+  return seat.chain === "incompatible" || seat.chain === "older_version" ? t("chainCheck.own.update") : chainWord(seat);
+}
+
 /** Sync states that don't hold up a deposit. A node that doesn't report its state may well be synced. */
 const ACCEPTABLE_STATES: readonly ChainCheck[] = ["following", "not_reported", "older_version"];
 

@@ -82,7 +82,8 @@
             {#if ownMember !== undefined && next.kind === "payout" && index === 0}
               <Figure label={t("shared.mine.waitingLong")} amount={ether(ownMember.waiting_wei)} />
             {/if}
-            {#if next.kind === "pay"}<Risk risk={shared.risk} />{/if}
+            {#if next.kind === "pay"}<Risk risk={shared.risk} />
+              <p class="small">{t("risk.izar")}</p>{/if}
             <div class="row">
               <Button
                 kind={isActionPrimary && index === 0 && isWorthIt(next.kind) ? "first" : "plain"}

@@ -25,6 +25,7 @@
     pays,
     hidesAddresses = false,
     validator = null,
+    checks = [],
     risks = [],
     recipients = [],
     lead,
@@ -41,6 +42,8 @@
     hidesAddresses?: boolean;
     /** The public key of the validator that gets the money. The app rejects a transaction with any other key. */
     validator?: string | null;
+    /** What the user has to compare before they confirm. These get a box of their own. */
+    checks?: readonly string[];
     /** Warnings that the app adds itself, so that the node can't leave them out. */
     risks?: readonly string[];
     /** The recipients of several transfers, shown instead of the contract that makes them. */
@@ -139,6 +142,7 @@
     </dl>
   {/if}
 </section>
+<Warnings title={t("sheet.checkNow")} warnings={checks} />
 <Warnings warnings={[...risks, ...warnings]} />
 {#if pays}<RealMoney {test} />{/if}
 {#if sheet !== undefined && sheet.background.length > 0}

@@ -56,7 +56,7 @@
     keyshares?: string;
     onclose: () => void;
   } = $props();
-  const { backend, clock, node, server, toasts, validators } = useApp();
+  const { backend, clock, node, ownComputers, server, toasts, validators } = useApp();
 
   /** What the user confirmed. It's a snapshot, so that a later update from the node can't change it. */
   let confirmed: Confirmed | null = null;
@@ -97,11 +97,14 @@
     return amountText === null ? heading : t("deposit.amountTitle", { amount: amountText });
   });
 
-  const serverRisks = $derived.by(() => {
+  /** What to check elsewhere, because a server could lie about it. */
+  const serverChecks = $derived.by(() => {
     if (!server.isUsed) return [];
     if (kind === "move") return [t("server.moveRisk")];
     if (!isPayment) return [];
-    return [t(fileFor === null ? "server.risk" : "server.fileRisk")];
+    const hasOwnComputers = ownComputers.count > 1;
+    if (fileFor !== null) return [t(hasOwnComputers ? "server.fileRisk.own" : "server.fileRisk")];
+    return [t(hasOwnComputers ? "server.risk.own" : "server.risk")];
   });
 
   const amount = $derived(hasAmount ? gweiIn(network, typedAmount) : null);
@@ -194,7 +197,7 @@
         pays={isPayment || kind === "move"}
         hidesAddresses={bySender}
         validator={isPayment && fileFor === null ? step.request.validator : null}
-        risks={serverRisks}
+        checks={serverChecks}
       />
       <SheetButtons
         ways={fileFor !== null ? "file" : bySender ? "browser" : isPayment ? "choice" : "any"}
