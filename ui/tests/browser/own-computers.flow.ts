@@ -10,7 +10,7 @@ describe("a staker with computers of their own", () => {
       await press(page, "Start", /^A new validator/, "Next", "Use my own computers", "Use these seats");
       await nameCluster(page, "Attic");
       await page.getByLabel("Withdrawal address").fill(ADDRESS);
-      await press(page, "Save the plan");
+      await press(page, "Next", "Save the plan");
       await skipComputer(page);
       await isAt(page, "Add your other computers");
 

@@ -6,32 +6,30 @@
   import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
   import { operatorTitle } from "../../model/words";
   import Words from "../forming/Words.svelte";
   import { hasBackup, isSame, needsConfirmation } from "./deposit";
   import Operators from "./Operators.svelte";
-  import { chainSummary, chainWord, ownChainWord } from "./progress";
+  import { chainSummary, chainWord } from "./progress";
 
   /**
    * The checklist that must be complete before anyone deposits: every operator has tested a backup, has the same
    * cluster lock, and has a synced node.
    *
    * `backup` says whether this operator has tested a backup. `words` are derived from the cluster lock, so that
-   * operators can compare it by reading them aloud. `isAllOwn` is set if all seats are the user's computers.
+   * operators can compare it by reading them aloud.
    */
-  let {
-    cluster,
-    backup,
-    words,
-    isAllOwn = false,
-  }: { cluster: ClusterView; backup: boolean; words: string[]; isAllOwn?: boolean } = $props();
+  let { cluster, backup, words }: { cluster: ClusterView; backup: boolean; words: string[] } = $props();
+
+  const { ownComputers } = useApp();
 </script>
 
 <ol>
   <li>
     {@render statusIcon(backup && cluster.seats.every(hasBackup))}
     <div>
-      <strong>{t(isAllOwn ? "deposit.backup.own" : "deposit.backup")}</strong>
+      <strong>{ownComputers.t("deposit.backup")}</strong>
       {#if !backup}<p>
           {t("deposit.backupText")} <a href={href({ name: "keys", cluster: cluster.id })}>{t("formed.backupGo")}</a>
         </p>{/if}
@@ -41,7 +39,7 @@
   <li>
     {@render statusIcon(cluster.seats.every(isSame))}
     <div>
-      <strong>{t(isAllOwn ? "deposit.same.own" : "deposit.same")}</strong>
+      <strong>{ownComputers.t("deposit.same")}</strong>
       <Operators {cluster} about="lock" />
       {#if cluster.seats.some(needsConfirmation)}
         <div>
@@ -51,7 +49,7 @@
       {/if}
       <!-- Only Hearth shows these words, so they can't be compared with an operator who runs other software. -->
       {#if cluster.seats.some((seat) => needsConfirmation(seat) && seat.lock !== "not_reported")}
-        <p>{t(isAllOwn ? "clusterWords.text.own" : "clusterWords.text")}</p>
+        <p>{ownComputers.t("clusterWords.text")}</p>
         <Words {words} label={t("clusterWords.label")} />
       {/if}
     </div>
@@ -62,7 +60,7 @@
       <strong>{chainSummary(cluster)}</strong>
       {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p>
           <strong>{operatorTitle(seat)}</strong>
-          {isAllOwn ? ownChainWord(seat) : chainWord(seat)}
+          {chainWord(seat, ownComputers.t)}
         </p>{/each}
     </div>
   </li>

@@ -102,9 +102,6 @@
 
   const isSent = $derived(step.kind === "settling" || ("amount" in step && areSent(pending, step.validators)));
 
-  /** Whether all seats are the user's, so that the texts talk about computers. */
-  const isAllOwn = $derived(app.ownComputers.countIn(cluster) >= cluster.seats.length);
-
   /** Who owns the withdrawal address. That only matters while a deposit is due, and the user hasn't begun one. */
   const isOwnerRelevant = $derived("amount" in step && lidoUrl === null && !isPending);
   const owner = $derived(isOwnerRelevant ? app.withdrawalOwners.of(cluster) : "user");
@@ -122,7 +119,7 @@
     if (isSent) return undefined;
     if (owner === "other") return t("deposit.waiting");
     if (step.kind === "rest") return t("deposit.arrived");
-    return t(isAllOwn ? "deposit.sentence.own" : "deposit.sentence");
+    return app.ownComputers.t("deposit.sentence");
   });
 
   /** The deposited amount as text. It's only shown until activation, after which the balance differs from it. */
@@ -136,7 +133,6 @@
 
 {#snippet conditions()}<Conditions
     {cluster}
-    {isAllOwn}
     backup={hasOwnBackup}
     words={clusterQuery.latest?.cluster_words ?? []}
   />{/snippet}
@@ -164,7 +160,7 @@
           <dt>{t("deposit.planned")}</dt>
           <dd><HexValue value={step.planned} /></dd>
         </dl>
-        <p>{t(isAllOwn ? "deposit.elsewhereWhy.own" : "deposit.elsewhereWhy")}</p>
+        <p>{app.ownComputers.t("deposit.elsewhereWhy")}</p>
       </div>
     </Card>
   {:else if step.kind === "vanished"}
@@ -219,7 +215,7 @@
           {#if step.kind === "first" && step.whole}
             <p>
               <strong>
-                {t(isAllOwn ? "deposit.wholeText.own" : "deposit.wholeText", {
+                {app.ownComputers.t("deposit.wholeText", {
                   threshold: signaturesNeeded(cluster),
                   amount: formatAmount(step.amount),
                 })}
@@ -236,7 +232,7 @@
             <AddressOwner
               {cluster}
               {owner}
-              canChange={isOwnerRelevant && !isAllOwn}
+              canChange={isOwnerRelevant && app.ownComputers.company !== "own"}
               addresses={depositsToMake.map((deposit) => deposit.withdrawal_address)}
             >
               <MakeDeposit
@@ -256,7 +252,7 @@
     {#if isChecklistComplete}
       <Disclosure title={t("deposit.checklist")}>{@render conditions()}</Disclosure>
     {:else}
-      <Card quiet title={t(isAllOwn ? "deposit.before.own" : "deposit.before")}>{@render conditions()}</Card>
+      <Card quiet title={app.ownComputers.t("deposit.before")}>{@render conditions()}</Card>
     {/if}
     {#if lidoUrl === null}
       <Disclosure title={count("deposit.keys", step.validators)} open={step.validators < cluster.validators}>

@@ -32,14 +32,8 @@ export function queueProgress({ place, active_ms }: DepositQueue, nowMs: number)
 }
 
 /** Describes whether an operator's node is synced, including what to do next. */
-export function chainWord(seat: OperatorStatus): string {
-  return t(`chainCheck.state.${seat.chain}`, { name: operatorName(seat) });
-}
-
-/** Like `chainWord`, but for one of the user's own computers, where there's nobody to ask. */
-export function ownChainWord(seat: OperatorStatus): string {
-  if (seat.chain === "offline") return t("chainCheck.own.offline");
-  return seat.chain === "incompatible" || seat.chain === "older_version" ? t("chainCheck.own.update") : chainWord(seat);
+export function chainWord(seat: OperatorStatus, textOf = t): string {
+  return textOf(`chainCheck.state.${seat.chain}`, { name: operatorName(seat) });
 }
 
 /** Sync states that don't hold up a deposit. A node that doesn't report its state may well be synced. */
