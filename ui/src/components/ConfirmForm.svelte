@@ -78,8 +78,10 @@
 </Card>
 
 <style>
-  /* These controls are always in view. Cancel the page's scroll padding, so that focusing them doesn't scroll. */
-  .sticks :global(:is(input, button)) {
-    scroll-margin-bottom: -7rem;
+  /* While these controls stick, cancel the page's scroll padding, so that focusing them doesn't scroll. */
+  @media (min-height: 640px) {
+    .sticks :global(:is(input, button)) {
+      scroll-margin-bottom: -7rem;
+    }
   }
 </style>

@@ -53,7 +53,9 @@ describe("the owner of a validator", () => {
       await page.getByText("The cluster will take over your validator.").waitFor();
       await planUpToMoney(page, "Family");
       await createInvitations(window);
-      await page.getByText("The organizer has its full key").waitFor();
+      await page.getByText("Already staked. Never pay for a deposit.").waitFor();
+      await window.unfold("Risks");
+      await page.getByText("Your keystore still holds the full key").waitFor();
       expect(await page.innerText("main")).not.toContain("One of you deposits");
 
       await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();

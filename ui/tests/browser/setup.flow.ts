@@ -80,8 +80,7 @@ describe("a person who accepts each default", () => {
       await accept(window, "Continue");
       await typeWordsBack(page);
       await accept(window, "Save and test", "Continue");
-      await press(page, "Yes, it's mine");
-      await isAt(page, "Make the deposit");
+      await isAt(page, "Deposit");
 
       await go(page, "/settings/clients");
       await page.getByRole("main").getByText("Downloading Geth and Prysm.").waitFor();

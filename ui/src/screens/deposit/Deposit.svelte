@@ -109,9 +109,8 @@
   const title = $derived.by(() => {
     if (lidoUrl !== null) return t("lido.heading");
     if (isSent) return t("deposit.onItsWay");
-    const known = app.withdrawalOwners.of(cluster);
-    if (isPending || known === "user") return t("deposit.title");
-    return t(known === "other" ? "deposit.title.waiting" : "deposit.title.ask");
+    if (owner !== "user") return t(owner === "other" ? "deposit.title.waiting" : "deposit.title.ask");
+    return t(isPending || app.withdrawalOwners.of(cluster) === "user" ? "deposit.title" : "steps.deposit");
   });
   const sentence = $derived.by(() => {
     if (step.kind === "elsewhere") return t("activation.elsewhere");

@@ -22,7 +22,8 @@
   let { plan, isChange = false, warns = true }: { plan: ClusterPlan; isChange?: boolean; warns?: boolean } = $props();
 
   const { ownComputers, newCluster } = useApp();
-  const riskFacts = $derived({ ...riskFactsOf(plan, ownComputers.count), isChange });
+  const isOrganizer = $derived(ownComputers.count > 1 || newCluster.forming?.me === 1);
+  const riskFacts = $derived({ ...riskFactsOf(plan, ownComputers.count, isOrganizer), isChange });
 
   /** A change, or a plan that was made outside Hearth, has had no earlier page with its risks. */
   const areRisksNew = $derived(isChange || (newCluster.forming?.record ?? null) !== null);

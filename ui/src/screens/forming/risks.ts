@@ -33,8 +33,8 @@ export type Risk = {
 };
 
 /** The facts of a plan that a node has described. `own` is how many of its seats are the user's. */
-export function riskFactsOf(plan: ClusterPlan, own = 1): RiskFacts {
-  const splitBy = own > 1 ? "user" : "organizer";
+export function riskFactsOf(plan: ClusterPlan, own = 1, isOrganizer = own > 1): RiskFacts {
+  const splitBy = isOrganizer ? "user" : "organizer";
   return {
     operators: plan.operators,
     threshold: plan.threshold,
