@@ -25,8 +25,13 @@
   const isOrganizer = $derived(ownComputers.count > 1 || newCluster.forming?.me === 1);
   const riskFacts = $derived({ ...riskFactsOf(plan, ownComputers.count, isOrganizer), isChange });
 
-  /** A change, or a plan that was made outside Hearth, has had no earlier page with its risks. */
-  const areRisksNew = $derived(isChange || (newCluster.forming?.record ?? null) !== null);
+  /**
+   * The risks are folded, because the user has read them on an earlier page. There's no such page for a change, or for
+   * a plan that was made outside Hearth. A weak threshold is never folded.
+   */
+  const showsRisks = $derived(
+    isChange || (newCluster.forming?.record ?? null) !== null || plan.threshold < needed(plan.operators),
+  );
 
   /** The most withdrawal addresses to look up the owners of. Each takes several requests to the execution client. */
   const MAX_CONTROLLERS = 4;
@@ -90,7 +95,7 @@
 
 <div class="stack gap-2">
   {#if warns}<PlanWarnings {plan} />{/if}
-  {#if warns && areRisksNew}<RiskList compact facts={riskFacts} />{/if}
+  {#if warns && showsRisks}<RiskList compact facts={riskFacts} />{/if}
   <Facts layout="rows" {facts} />
   {#if plan.shared !== undefined}
     <Parts members={rowsOf(plan.shared)} own={plan.shared.own_wallet} isWhole={plan.shared.own_wallet !== null} />
@@ -109,7 +114,7 @@
   {:else}
     <Controller address={plan.withdrawal_address} network={plan.network} />
   {/if}
-  {#if warns && !areRisksNew}
+  {#if warns && !showsRisks}
     <div class="small"><Disclosure title={t("risk.title")}><RiskList compact facts={riskFacts} /></Disclosure></div>
   {/if}
 </div>
