@@ -3,6 +3,7 @@
 
 use std::sync::LazyLock;
 
+use hearth_beacon::parse_shared_builder;
 use hearth_channels::Contact;
 use hearth_cluster::read_any_report;
 use hearth_crypto::k1::{NodeKey, keccak256};
@@ -10,6 +11,7 @@ use hearth_obol::charter::{ClusterSize, monthly_report};
 use hearth_obol::month::Month;
 use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote};
 use hearth_obol::wire::absence_note::{ABSENCE_NOTE, AbsenceNote, permission_note};
+use hearth_obol::wire::builders_note::{BUILDERS_NOTE, BuildersNote};
 use hearth_obol::wire::charter_note::{CHARTER_NOTE, CharterNote};
 use hearth_obol::wire::deposit_note::{DEPOSIT_NOTE, DepositNote};
 use hearth_obol::wire::drill_note::{DRILL_NOTE, DrillNote};
@@ -51,7 +53,8 @@ pub fn notes(input: &[u8]) {
         assert!(!error.to_string().contains(is_foreign), "{error:?}");
     }
     report(input);
-    for kind in [ABOUT_NOTE, STATE_NOTE, DEPOSIT_NOTE] {
+    builder(&format!("https://{}", String::from_utf8_lossy(input)));
+    for kind in [ABOUT_NOTE, STATE_NOTE, BUILDERS_NOTE, DEPOSIT_NOTE] {
         let subject = Vec::new();
         let until = NOW.saturating_add(60_000);
         let note = Note { kind: kind.into(), subject, at: NOW, until, body: input.to_vec() };
@@ -147,6 +150,10 @@ fn body(note: &Note) {
     if let Some(state) = StateNote::read(note) {
         assert_eq!(StateNote::read(&state.note(NOW)), Some(state));
     }
+    if let Some(builders) = BuildersNote::read(note) {
+        builders.origins().iter().for_each(|origin| builder(origin));
+        assert_eq!(BuildersNote::read(&builders.note(NOW)), Some(builders));
+    }
     if let Some(deposit) = DepositNote::read(note) {
         assert_eq!(DepositNote::read(&deposit.note(NOW)), Some(deposit));
     }
@@ -159,6 +166,16 @@ fn body(note: &Note) {
     if let Some((hash, charter)) = CharterNote::read(note, &ID) {
         assert_eq!(CharterNote::read(&charter.note(&ID, NOW), &ID), Some((hash, charter)));
     }
+}
+
+/// A peer's builder must be public, and be nothing but a scheme, a host and a port.
+fn builder(origin: &str) {
+    let Some(builder) = parse_shared_builder(origin) else { return };
+    assert!(!is_private_host(&builder.host), "{origin:?}");
+
+    let address = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://"));
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || ".-:[]".contains(c);
+    assert!(address.is_some_and(|address| address.chars().all(is_plain)), "{origin:?}");
 }
 
 /// Messages to an operator must not go to this computer or a private network.

@@ -116,6 +116,7 @@ export type Fix =
   | "beacons"
   | "clients"
   | "channels"
+  | "blocks"
   | "here";
 
 export function fixOf(kind: AlertKind): Fix {
@@ -169,13 +170,14 @@ export function fixOf(kind: AlertKind): Fix {
     case "channel_fails":
     case "alerts_not_sent":
       return "channels";
+    case "no_builders":
+      return "blocks";
     case "clock_off":
     case "disk_low":
     case "on_battery":
     case "left_out":
     case "new_rules":
     case "large_blocks_at_risk":
-    case "no_builders":
     case "fork_missing":
     case "operators_lack_fork":
     case "operators_not_ready":

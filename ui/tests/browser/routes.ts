@@ -119,6 +119,13 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "clients-problem", at: "/settings/clients", scenario: "clients-problem", answer: "text=which will last" },
   { name: "cluster-clients", at: "/", scenario: "clients-download" },
   { name: "settings-advanced", at: "/settings/advanced" },
+  { name: "settings-builders", at: "/settings/advanced", scenario: "builders" },
+  {
+    name: "settings-builders-adopt",
+    at: "/settings/advanced",
+    scenario: "builders-shared",
+    click: "text=Review Maya's list",
+  },
   { name: "settings-privacy", at: "/settings/privacy", answer: "summary >> nth=-1" },
   { name: "settings-alerts", at: "/settings/alerts", answer: "h2" },
   { name: "about", at: "/about" },

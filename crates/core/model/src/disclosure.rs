@@ -1,8 +1,8 @@
 //! API types for *disclosure*: the facts about a node that its owner chooses to share with the
 //! other operators of a cluster.
 //!
-//! The facts contain no network addresses, personal names or amounts, unless the owner types them
-//! in.
+//! The facts contain no network addresses, personal names or amounts, unless the owner has typed
+//! them in.
 
 use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
@@ -33,6 +33,8 @@ pub enum NodeFact {
     Wake,
     /// How many earlier sets of key shares the node has destroyed.
     OldKeyShares,
+    /// The scheme, host and port of each public builder that the node uses.
+    Builders,
     /// The node's version and start time.
     Program,
     /// Kinds and severities of the current alerts.
@@ -51,7 +53,7 @@ pub enum NodeFact {
 
 impl NodeFact {
     /// All facts, in display order.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::ConsensusClient,
         Self::ExecutionClient,
         Self::Signer,
@@ -61,6 +63,7 @@ impl NodeFact {
         Self::Connection,
         Self::Wake,
         Self::OldKeyShares,
+        Self::Builders,
         Self::Program,
         Self::Alerts,
         Self::Checks,
@@ -82,6 +85,7 @@ impl NodeFact {
             Self::Connection => "connection",
             Self::Wake => "wake",
             Self::OldKeyShares => "old_key_shares",
+            Self::Builders => "builders",
             Self::Program => "program",
             Self::Alerts => "alerts",
             Self::Checks => "checks",

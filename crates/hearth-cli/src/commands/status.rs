@@ -4,6 +4,7 @@
 //! A *seat* is one operator's place in a cluster. If the node is an SSV operator, the committees
 //! that it only serves for customers are summarized by `own_part.rs`, and aren't shown in full.
 
+mod builders;
 mod earnings;
 pub(crate) mod own_part;
 pub(crate) mod to_do;
@@ -105,6 +106,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
             if arguments.operators {
                 output::line(conditions(&view, now_ms()));
+                builders::print_lists(&mut node, &view).await?;
             }
             if detail == Detail::Short && !view.clusters.is_empty() {
                 output::line("\nFor more details: hearth status --verbose");
@@ -290,6 +292,7 @@ fn cluster_lines(
 
     lines.extend(operator_lines(cluster, detail, now_ms));
     lines.extend(absence_lines(view, cluster, now_ms));
+    lines.extend(builders::count_lines(cluster));
     if cluster.ignores_builder_urls {
         lines.push(format!("  {}", hearth_text::text!("feature.ignoresBuilderUrls")));
     }

@@ -204,8 +204,8 @@ impl DisclosureHandle {
     /// The task that sends changed facts to the other operators. Runs until it's dropped or the
     /// cluster stops.
     pub(crate) async fn run(self, mut view: Watcher, peers: PeerProtocolsHandle) {
-        // One entry for each of the two notes: our setup, and our health.
-        let mut last = [LastNote::default(), LastNote::default()];
+        // One entry for each note: our setup, our health, and our builders.
+        let mut last: [LastNote; 3] = Default::default();
         // Peers only accept a few notes ahead of their rate limit, so only the first backup test
         // skips the wait.
         let mut may_skip_wait = true;
@@ -221,7 +221,7 @@ impl DisclosureHandle {
             {
                 if is_urgent {
                     may_skip_wait = false;
-                    // Forget the last notes, so that both are due now.
+                    // Forget the last notes, so that all are due now.
                     last.fill_with(LastNote::default);
                 }
 

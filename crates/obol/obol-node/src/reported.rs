@@ -29,6 +29,7 @@ pub(crate) fn fact_title(fact: NodeFact) -> String {
         NodeFact::Connection => text!("fact.connection"),
         NodeFact::Wake => text!("fact.wake"),
         NodeFact::OldKeyShares => text!("fact.oldKeyShares"),
+        NodeFact::Builders => text!("fact.builders"),
         NodeFact::Program => text!("fact.program"),
         NodeFact::Alerts => text!("fact.alerts"),
         NodeFact::Checks => text!("fact.checks"),

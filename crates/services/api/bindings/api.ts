@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 26;
+export const LEVEL = 27;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -416,7 +416,9 @@ export type AlertKind = { "code": "not_signing",
   /** The operators who must update. */
   names: Array<string>, } | { "code": "no_builders",
   /** Start of the upgrade. */
-  from_ms: number, } | { "code": "relay_only",
+  from_ms: number,
+  /** The count of the builder that is closest to a threshold. Absent if the owner lists none. */
+  closest?: BuilderCount, } | { "code": "relay_only",
   /** Number of the operator. */
   seat: number,
   /** Name of the operator. */
@@ -637,6 +639,30 @@ export type BudgetStatus = {
   /** `allowed` is the budget for a whole month, and `used` is what the last 24 hours have used.
  * Both are based on this node's own observations. */
   day: VoteBudget, };
+
+export type BuilderCount = { listed: number, unknown: number, operators: number, needed: number, };
+
+export type BuilderList = {
+  /** Number of the operator. */
+  operator: number,
+  /** One origin for each host. Another operator's are all public. */
+  origins: Array<string>,
+  /** Whether the operator uses no builders other than these. */
+  is_complete: boolean, };
+
+export type BuilderSupport = { host: string,
+  /** Numbers of the operators that list it and have `builders` on. */
+  listed_by: Array<number>,
+  /** Numbers of the operators that may or may not use it. */
+  unknown: Array<number>, };
+
+export type BuildersView = {
+  /** Whether this node is running with `builders` on. */
+  enabled: boolean,
+  /** Each builder that an operator is known to use, starting with the most widely used. */
+  support: Array<BuilderSupport>,
+  /** This node's list, and those that the other operators share. */
+  lists: Array<BuilderList>, };
 
 export type ChainCheck = "unknown" | "following" | "no_execution" | "syncing" | "no_beacon_node" | "offline" | "incompatible" | "not_reported" | "older_version";
 
@@ -1033,7 +1059,7 @@ export type ClientsView = {
   folder: string,
   /** Address of the beacon API. */
   beacon_node: string,
-  /** Address of the execution client's JSON-RPC API, while that client is running. */
+  /** Address of the execution client's JSON-RPC API. */
   execution_client?: string,
   /** Free space on that disk. */
   free_gib: number | null,
@@ -1879,6 +1905,14 @@ export type Effectiveness = {
 
 export type ErrorCode = "not_running" | "not_trusted" | "node_too_old" | "program_too_old" | "connection_lost" | "timed_out" | "unknown_command" | "bad_request" | "value_refused" | "not_allowed" | "busy" | "too_much" | "not_ready" | "unreadable" | "unwritable" | "file_refused" | "not_delivered" | "internal";
 
+export type ExecutionClientState = { "kind": "responds", chain_id: number, } | { "kind": "port_closed", port: number, } | { "kind": "unusable",
+  /** The cause, as a sentence without its full stop. */
+  reason: string, };
+
+export type ExecutionClientView = {
+  /** The client's address, without credentials. */
+  url: string, state: ExecutionClientState, };
+
 export type ExecutionReadiness = {
   /** The start of the beacon nodes' newest fork at the time of the check. */
   newest_fork_ms: number,
@@ -1890,13 +1924,6 @@ export type ExecutionReadiness = {
   outdated: Array<string>,
   /** Clients that gave no conclusive response, or that are on another network. */
   unknown: Array<string>, };
-export type ExecutionClientState = { "kind": "responds", chain_id: number, } | { "kind": "port_closed", port: number, } | { "kind": "unusable",
-  /** The cause, as a sentence without its full stop. */
-  reason: string, };
-
-export type ExecutionClientView = {
-  /** The client's address, without credentials. */
-  url: string, state: ExecutionClientState, };
 
 export type ExitDetail = {
   /** Numbers of the operators that have signed the exit. */
@@ -2182,6 +2209,8 @@ export type GloasView = {
   other_blocks: Array<number>,
   /** Whether the owner uses builders, but has listed none. */
   lacks_builders: boolean,
+  /** Which builders the operators use. Absent from older nodes. */
+  builders?: BuildersView,
   /** Numbers of the connected operators whose nodes need the whole payload and the blobs in every
  * message about a block. */
   need_whole_blocks: Array<number>, };
@@ -2641,11 +2670,12 @@ export type NodeCondition = {
   unseen: Array<number> | null,
   /** Whether the node's owner has tested a backup. `None` if the node doesn't report this. */
   backup_tested: boolean | null,
-  /** The start time of the newest fork that any of the node's beacon nodes has scheduled. `None`
- * if the node doesn't report this. */
+  /** The start time of the newest fork that any of the node's beacon nodes has scheduled, or of
+ * the fork before the one that its execution client lacks. `None` if the node doesn't report
+ * this. */
   newest_fork_ms?: number, };
 
-export type NodeFact = "consensus_client" | "execution_client" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
+export type NodeFact = "consensus_client" | "execution_client" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "builders" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
 
 export type NodeIncidents = {
   /** The latest unexpected exit; `None` if there was none in the last hour. */
@@ -3011,6 +3041,8 @@ export type OperatorStatus = {
   /** The start of the newest fork on the operator's beacon nodes, if it reports that its execution
  * client is outdated. Its condition then names an earlier fork, which both clients have. */
   beacon_only_fork_ms?: number,
+  /** Whether the operator reports that its execution client has its beacon nodes' forks. */
+  execution_ready?: boolean,
   /** When the operator last signed two conflicting messages for one duty. */
   contradicted_ms: number | null,
   /** The clients and infrastructure that the operator's node depends on, as far as they are

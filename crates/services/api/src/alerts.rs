@@ -20,6 +20,7 @@ use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
 use crate::beacons::{AddressProblem, BeaconExcuse, BeaconState, UnexpectedResponse};
+use crate::builders::BuilderCount;
 use crate::channels::ChannelKind;
 use crate::clients::ClientExit;
 use crate::incidents::UnavailableFeature;
@@ -491,10 +492,15 @@ pub enum AlertKind {
         /// The operators who must update.
         names: Vec<String>,
     },
-    /// The owner uses block builders, but hasn't listed any for use after Gloas activates.
+    /// The owner uses block builders, but hasn't listed any for use after Gloas activates, or none
+    /// is known to have a threshold of operators.
     NoBuilders {
         /// Start of the upgrade.
         from_ms: u64,
+        /// The count of the builder that is closest to a threshold. Absent if the owner lists none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        closest: Option<BuilderCount>,
     },
     /// An operator is reachable only through a relay.
     RelayOnly {

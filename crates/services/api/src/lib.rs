@@ -43,6 +43,7 @@
 //! earnings.rs           balances, earnings, and upcoming blocks and sync committees
 //! performance.rs        attestations and their rewards, compared with the network
 //! diversity.rs          what operators' setups have in common, and replays of past duties
+//! builders.rs           how many operators use each builder
 //! incidents.rs          unexpected exits of the node, and time offline
 //! logs.rs               the most recent log lines
 //! ```
@@ -96,6 +97,7 @@
 
 pub mod absence;
 pub mod alerts;
+pub mod builders;
 pub mod channels;
 pub mod checks;
 pub mod client;

@@ -12,7 +12,7 @@ use crate::runbook::{StepAction, StepPlace};
 
 /// This version's API level. It increases when the node gains new variants to send. A client states
 /// its own level in its hello.
-pub(crate) const LEVEL: u32 = 26;
+pub(crate) const LEVEL: u32 = 27;
 
 /// An enum variant that was added after level 0.
 struct Variant {
@@ -56,11 +56,15 @@ const FORCE_EXIT_LINK_LEVEL: u32 = 25;
 const CHECKS: &[(&str, u32)] =
     &[("reboot", 16), ("ssv_peers", 16), ("ssv_registry", 16), ("execution_client", 26)];
 
+/// The shareable facts that were added after level 0, with their levels. They are left out for
+/// older clients.
+const FACTS: &[(&str, u32)] = &[("builders", 27)];
+
 /// Rewrites `message` in place, so that a client at this API level can read it.
 pub(crate) fn translate(message: &mut Value, level: u32) {
     match message {
         Value::Array(items) => {
-            items.retain(|item| !is_unknown_check(item, level));
+            items.retain(|item| !is_unknown_check(item, level) && !is_unknown_fact(item, level));
             items.iter_mut().for_each(|item| translate(item, level));
         }
         Value::Object(fields) => {
@@ -90,6 +94,12 @@ pub(crate) fn restore_alert_kind(request: &mut Value) {
 fn is_unknown_check(item: &Value, level: u32) -> bool {
     let Some(check) = item.pointer("/measured/check") else { return false };
     CHECKS.iter().any(|(name, since)| check == name && level < *since)
+}
+
+/// Whether `item` is about a shareable fact that a client at this level doesn't know.
+fn is_unknown_fact(item: &Value, level: u32) -> bool {
+    let Some(fact) = item.get("fact") else { return false };
+    FACTS.iter().any(|(name, since)| fact == name && level < *since)
 }
 
 /// Returns the substitute for a field's value, or `None` if this value itself needs none at this
@@ -162,6 +172,16 @@ mod tests {
         let message = |reason, task| json!({"self_report": {"reason": reason}, "tasks": [{"subject": {"kind": task}}]});
         let sent = message("execution_client", "selections");
         for (level, expected) in [(17, message("beacon_node", "unknown")), (LEVEL, sent.clone())] {
+            let mut received = sent.clone();
+            translate(&mut received, level);
+            assert_eq!(received, expected, "level {level}");
+        }
+    }
+
+    #[test]
+    fn sharing_of_builders_is_left_out_below_level_27() {
+        let sent = json!({"lines": [{"fact": "builders"}, {"fact": "disk"}]});
+        for (level, expected) in [(26, json!({"lines": [{"fact": "disk"}]})), (27, sent.clone())] {
             let mut received = sent.clone();
             translate(&mut received, level);
             assert_eq!(received, expected, "level {level}");

@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::absence::AbsencesView;
 use crate::alerts::{Alert, AlertKind};
 use crate::beacons::BeaconView;
+use crate::builders::BuildersView;
 use crate::channels::{ChannelView, NotificationSettings};
 use crate::charter::BudgetStatus;
 use crate::checks::{Check, ExecutionClientView, KeepAwake, RouterState};
@@ -429,6 +430,10 @@ pub struct GloasView {
     pub other_blocks: Vec<u8>,
     /// Whether the owner uses builders, but has listed none.
     pub lacks_builders: bool,
+    /// Which builders the operators use. Absent from older nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub builders: Option<BuildersView>,
     /// Numbers of the connected operators whose nodes need the whole payload and the blobs in every
     /// message about a block.
     #[serde(default)]

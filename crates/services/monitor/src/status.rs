@@ -10,6 +10,7 @@
 
 mod absence;
 mod alert_tracker;
+mod builders;
 mod chain_access;
 mod cluster_state;
 mod committees;

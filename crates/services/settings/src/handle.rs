@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use hearth_home::folder::parent_data_directory;
 use hearth_model::error::{ErrorCode, UiError};
 use hearth_model::settings::{
     ChangeConfigReply, ChangeConfigRequest, ChangeSettingsRequest, ConfigReply, ConfigTarget,
@@ -431,6 +432,12 @@ fn read_of(folder: &Path, of_node: Option<&Settings>) -> Result<Settings, UiErro
     match of_node {
         None => read(folder),
         Some(node) => {
+            // Builders are added to the list that a cluster shows, so an inherited list has to
+            // include the changes that are waiting for a restart.
+            let mut node = node.clone();
+            if let Some(Ok(saved)) = parent_data_directory(folder).map(|home| read(&home)) {
+                node.builder_urls = saved.builder_urls;
+            }
             node.for_cluster(folder).map_err(|error| UiError::because(ErrorCode::Unreadable, error))
         }
     }
@@ -512,6 +519,20 @@ mod tests {
             (reply.command_line, reply.restart_needed),
             (vec!["beacon_nodes".to_owned()], false)
         );
+    }
+
+    #[tokio::test]
+    async fn cluster_shows_the_builders_that_it_will_inherit_after_a_restart() {
+        let home = tempfile::tempdir().unwrap();
+        let folder = home.path().join("clusters/family");
+        std::fs::create_dir_all(&folder).unwrap();
+        let handle = SettingsHandle::for_cluster(&folder, Settings::default(), Settings::default());
+        std::fs::write(home.path().join(FILE_NAME), "builder-urls = 'https://one.example'")
+            .unwrap();
+
+        let reply = handle.show().await.unwrap();
+        assert_eq!(reply.settings.builder_urls, ["https://one.example/"]);
+        assert!(reply.restart_needed);
     }
 
     #[test]

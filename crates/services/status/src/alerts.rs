@@ -13,6 +13,7 @@ mod away;
 mod beacons;
 mod blocks;
 mod budget;
+mod builders;
 mod clients;
 mod computer;
 mod definition;

@@ -15,13 +15,15 @@ use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{
     ClusterEvent, ClusterStatusSender, Membership, SigningObstacle, StatusEvent, StatusSender,
+    ViewPart,
 };
 use hearth_monitor::{ClusterHost, NodeEvent, Observer, log_duty_event};
-use hearth_ssv_duties::{Committee, CommitteeId};
+use hearth_settings::Settings;
+use hearth_ssv_duties::{Committee, CommitteeId, MAX_BUILDER_REQUESTS};
 use hearth_ssv_gossip::{Status, Subnets};
 use hearth_text::{listed, text};
-use hearth_types::OperatorIndex;
 use hearth_types::typed::checksum_address;
+use hearth_types::{Builder, OperatorIndex};
 
 use crate::operator::{DutyConditions, Operator, RegistryStatus, Roster};
 use crate::own_part::{Liquidated, OwnPartWatch};
@@ -62,6 +64,8 @@ pub(crate) struct StatusReporter {
     own_part: OwnPartWatch,
     port: u16,
     discovery_port: u16,
+    /// The builders that this operator signs requests for. `None` if `builders` is off.
+    builders: Option<Vec<Builder>>,
 }
 
 impl StatusReporter {
@@ -71,9 +75,9 @@ impl StatusReporter {
         observer: Arc<dyn Observer>,
         public_key: String,
         signer_in_node: Option<String>,
-        port: u16,
-        discovery_port: u16,
+        settings: &Settings,
     ) -> Self {
+        let builders = settings.builder_urls.iter().take(MAX_BUILDER_REQUESTS).cloned();
         Self {
             host,
             node,
@@ -86,8 +90,9 @@ impl StatusReporter {
             not_in_roster: 0,
             liquidated: Liquidated::default(),
             own_part: OwnPartWatch::new(Instant::now()),
-            port,
-            discovery_port,
+            port: settings.ssv.listen.port(),
+            discovery_port: settings.ssv.discovery_port,
+            builders: if settings.builders { Some(builders.collect()) } else { None },
         }
     }
 
@@ -125,6 +130,9 @@ impl StatusReporter {
                 let (events, metrics) = self.host.open(membership);
                 let numbers = seats.operators().ids().iter().map(|id| id.get()).collect();
                 events.send(ClusterEvent::RegistryNumbers(numbers));
+                if let Some(builders) = &self.builders {
+                    events.show(ViewPart::OwnBuilders(builders.clone()));
+                }
                 self.committees.insert(
                     id,
                     ReportedCommittee {

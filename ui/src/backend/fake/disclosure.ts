@@ -25,6 +25,7 @@ const FACTS: readonly Text[] = [
   { fact: "connection", title: "Internet connection", text: "" },
   { fact: "wake", title: "Offline contact and time zone", text: "" },
   { fact: "old_key_shares", title: "Old key shares", text: "" },
+  { fact: "builders", title: "Builders", text: "none" },
   ...CONDITION,
 ];
 

@@ -2,6 +2,7 @@ import type { AlertKind, ClientsStage, ClientsView, DepositStep, DrillView, SsvR
 
 import { CURRENT_DRILL, PROPOSED_DRILL } from "./absences";
 import { alert } from "./alerts";
+import { listBuilders } from "./builders";
 import { FINE } from "./checks";
 import { advanceClients, clientRelease, patchClient, runClients } from "./clients";
 import { START_MS } from "./clocks";
@@ -93,6 +94,13 @@ export const SCENARIOS = {
   dark: (world: World) => {
     past(world);
     ACTS["maya-dark"](world, START_MS - 12 * MINUTE);
+  },
+  builders: (world: World) => {
+    listBuilders(world);
+  },
+  "builders-shared": (world: World) => {
+    shares("staking")(world);
+    listBuilders(world);
   },
   "own-silent": (world: World) => {
     for (const cluster of world.clusters)
@@ -715,6 +723,9 @@ export const ACTS = {
   },
   "beacon-back": (world: World, nowMs: number) => {
     end(world, "beacon_node_down", nowMs);
+  },
+  "peer-changes-builders": (world: World) => {
+    listBuilders(world, "https://other.example");
   },
   "clients-step": (world: World) => {
     advanceClients(world);

@@ -2,6 +2,7 @@ import type {
   AbsencesView,
   Alert,
   BeaconView,
+  BuildersView,
   ChannelView,
   ClientsView,
   ClusterReply,
@@ -78,6 +79,7 @@ export type FakeCluster = {
   /** Start of its duties. Default: months ago. */
   activeSinceMs?: number;
   firstBlockMs?: number;
+  builders?: BuildersView;
   /** Number of an operator that is connected but does not sign. */
   silent?: number;
   oneMissIn: number;
@@ -307,7 +309,14 @@ export class World {
       is_committee: cluster.isCommittee ?? false,
       for_customers: cluster.forCustomers ?? false,
       asks_disclosure: cluster.asksDisclosure ?? false,
-      gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false, need_whole_blocks: [] },
+      gloas: {
+        from_ms: null,
+        outdated: [],
+        other_blocks: [],
+        lacks_builders: false,
+        need_whole_blocks: [],
+        ...(cluster.builders && { builders: cluster.builders }),
+      },
       budget: null,
       ...(cluster.shared && { shared: cluster.shared.view() }),
       deposit: depositOf(cluster, cluster.validators.map(pubkeyOf)),

@@ -103,6 +103,8 @@
         return { to: href(CLIENTS_TAB), label: t("ownClients.open") };
       case "channels":
         return { to: href({ name: "settings", tab: "alerts" }), label: t("alert.openChannels") };
+      case "blocks":
+        return { to: href({ name: "settings", tab: "node", part: "advanced" }), label: t("alert.openBlocks") };
       case "here":
         return null;
       default:

@@ -1,9 +1,12 @@
 <script lang="ts">
   import Card from "../../components/Card.svelte";
+  import Notice from "../../components/Notice.svelte";
   import Switch from "../../components/Switch.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import { buildersOf } from "../../model/builders";
   import { followSettings } from "../../model/settings.svelte";
+  import ClusterBuilders from "./ClusterBuilders.svelte";
   import ListSetting from "./ListSetting.svelte";
 
   /** The settings for block proposals: whether to use builders, which ones, and the gas limit. */
@@ -13,6 +16,7 @@
   const gasSettings = followSettings(app);
   const saved = $derived(builderSettings.reply?.settings ?? null);
   const gasLimit = $derived(gasSettings.reply?.settings.gas_limit ?? null);
+  const clusters = $derived((app.node.view?.clusters ?? []).filter((cluster) => !cluster.for_customers));
 </script>
 
 {#if saved !== null}
@@ -27,7 +31,10 @@
       >
         <p>{t("blocks.buildersText")}</p>
       </Switch>
-      {#if saved.builders}
+      {#if clusters.some(({ shared }) => shared !== undefined)}
+        <Notice tone="warning" announced={false}><p>{t("builders.sharedStake")}</p></Notice>
+      {/if}
+      {#if saved.builders || saved.builder_urls.length > 0}
         <ListSetting
           settings={builderSettings}
           label={t("blocks.urls")}
@@ -37,6 +44,12 @@
           save={(urls) => builderSettings.change({ builder_urls: urls })}
         />
       {/if}
+      {#each clusters as cluster (cluster.id)}
+        {@const builders = buildersOf(cluster)}
+        {#if builders !== undefined && (saved.builders || builders.support.length > 0)}
+          <ClusterBuilders {cluster} {builders} nodeSettings={builderSettings} />
+        {/if}
+      {/each}
       <ListSetting
         settings={gasSettings}
         label={t("blocks.gasLimit")}

@@ -114,7 +114,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let cluster = arguments.which.resolve_cluster(&mut node).await?;
         let reply = match arguments.request(cluster) {
             None => node.disclosure(DisclosureRequest { cluster }).await?,
-            Some(request) => node.disclose(request).await?,
+            Some(mut request) => {
+                // An older node rejects facts that it doesn't know, and `--stop all` names them all.
+                let known = node.disclosure(DisclosureRequest { cluster }).await?.lines;
+                request.changes.retain(|change| {
+                    change.told
+                        || known.is_empty()
+                        || known.iter().any(|line| line.fact == change.fact)
+                });
+                node.disclose(request).await?
+            }
         };
         if arguments.node.json {
             print_json(&reply);
@@ -127,7 +136,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
 /// Whether the user can enter a value for this fact. The node determines the others automatically.
 const fn takes_value(fact: NodeFact) -> bool {
-    !fact.is_condition() && !matches!(fact, NodeFact::OldKeyShares)
+    !fact.is_condition() && !matches!(fact, NodeFact::OldKeyShares | NodeFact::Builders)
 }
 
 fn text(DisclosureReply { lines, abstains }: &DisclosureReply) -> String {

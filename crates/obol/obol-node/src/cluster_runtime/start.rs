@@ -168,8 +168,8 @@ impl OpenCluster {
         let now_s = clock::now().get() / 1_000;
         events.send(ClusterEvent::FormerFeeRecipients(cluster.former_fee_recipients(now_s)));
 
-        if settings.builders && settings.builder_urls.is_empty() {
-            events.show(ViewPart::LacksBuilders);
+        if settings.builders {
+            events.show(ViewPart::OwnBuilders(settings.builder_urls.clone()));
         }
 
         let infosync = InfosyncHandle::new(&cluster, &operators, &spec, settings.builders);

@@ -1,8 +1,8 @@
 //! Collects the *facts* about this node that its owner can disclose to the other operators.
 //!
-//! Most facts come from the node's status (the *view*). They're sent in two *notes*, which are
-//! signed statements to the cluster: an [`AboutNote`] for the node's setup, and a [`StateNote`] for
-//! its health.
+//! Most facts come from the node's status (the *view*). They're sent in three *notes*, which are
+//! signed statements to the cluster: an [`AboutNote`] for the node's setup, a [`StateNote`] for its
+//! health, and a [`BuildersNote`].
 
 use hearth_api::alerts::Severity;
 use hearth_api::checks::{Grade, Measured};
@@ -10,10 +10,12 @@ use hearth_api::clients::ClientsStage;
 use hearth_api::disclosure::{DisclosureLine, NodeFact};
 use hearth_api::diversity::{Dependency, DependencySource};
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
+use hearth_beacon::parse_shared_builder;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_home::BackupNotes;
 use hearth_home::clock;
 use hearth_obol::wire::about_note::{AboutNote, WakeAddress};
+use hearth_obol::wire::builders_note::BuildersNote;
 use hearth_obol::wire::notes::Note;
 use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_text::text;
@@ -31,6 +33,7 @@ const UNSEEN_MS: u64 = 3 * 60_000;
 pub(super) struct OwnFacts {
     about: AboutNote,
     state: StateNote,
+    builders: BuildersNote,
 }
 
 impl OwnFacts {
@@ -58,12 +61,12 @@ impl OwnFacts {
             wake,
             destroyed,
         };
-        Self { about, state: state_note(view, cluster, backup) }
+        Self { about, state: state_note(view, cluster, backup), builders: builders_note(cluster) }
     }
 
     /// Returns a copy with only the facts that the owner has chosen to disclose.
     fn disclosed(&self, settings: &DisclosureSettings) -> Self {
-        let Self { about: AboutNote { clients, connection, wake, destroyed }, state } =
+        let Self { about: AboutNote { clients, connection, wake, destroyed }, state, builders } =
             self.clone();
         let tells = |fact| settings.tells(fact);
         let consensus = tells(NodeFact::ConsensusClient);
@@ -110,14 +113,15 @@ impl OwnFacts {
             unseen: if tells(NodeFact::Unseen) { state.unseen } else { None },
             informed: state.informed,
         };
-        Self { about, state }
+        let builders = if tells(NodeFact::Builders) { builders } else { BuildersNote::default() };
+        Self { about, state, builders }
     }
 
-    /// Builds the two notes for the other operators. A note without any disclosed fact has an empty
+    /// Builds the notes for the other operators. A note without any disclosed fact has an empty
     /// body.
-    pub(super) fn notes(&self, settings: &DisclosureSettings, now: UnixMillis) -> [Note; 2] {
-        let Self { about, state } = self.disclosed(settings);
-        [about.note(now), state.note(now)]
+    pub(super) fn notes(&self, settings: &DisclosureSettings, now: UnixMillis) -> [Note; 3] {
+        let Self { about, state, builders } = self.disclosed(settings);
+        [about.note(now), state.note(now), builders.note(now)]
     }
 
     /// Lists every fact for the owner, with its exact content and whether it's disclosed.
@@ -157,6 +161,7 @@ impl OwnFacts {
             NodeFact::Wake => wake.as_ref().map(|wake| wake.address.clone()),
             NodeFact::OldKeyShares if destroyed.is_empty() => None,
             NodeFact::OldKeyShares => Some(text!("factText.destroyed", n = destroyed.len())),
+            NodeFact::Builders => describe_builders(&self.builders),
             _ => describe_condition(fact, &self.state, now),
         };
         text.unwrap_or_default()
@@ -210,6 +215,28 @@ fn managed_clients(view: &NodeView) -> Vec<ManagedClient> {
             })
         })
         .collect()
+}
+
+/// Builds the note about this node's builders. Those on a private network are left out.
+fn builders_note(cluster: &ClusterView) -> BuildersNote {
+    let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
+    let mut lists = cluster.gloas.builders.iter().flat_map(|builders| &builders.lists);
+    let Some(own) = lists.find(|list| Some(list.operator) == me) else {
+        return BuildersNote::default();
+    };
+
+    let mut public = own.origins.clone();
+    public.retain(|origin| parse_shared_builder(origin).is_some());
+    let is_complete = public.len() == own.origins.len();
+    BuildersNote::new(public, is_complete)
+}
+
+fn describe_builders(builders: &BuildersNote) -> Option<String> {
+    match builders.origins() {
+        [] if builders.is_complete() => Some(text!("factText.noBuilders")),
+        [] => None,
+        origins => Some(origins.join(", ")),
+    }
 }
 
 /// Builds the note about this node's health, as far as it concerns one cluster.
@@ -285,6 +312,7 @@ fn count(number: usize) -> u32 {
 #[cfg(test)]
 mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
+    use hearth_api::builders::{BuilderList, BuildersView};
     use hearth_api::disclosure::DisclosureChange;
     use hearth_api::diversity::KnownDependency;
     use hearth_api::execution::ExecutionReadiness;
@@ -346,6 +374,9 @@ mod tests {
             clusters: vec![ClusterView { seats, ..cluster_view() }],
             ..NodeView::default()
         };
+        let origins = vec!["http://192.168.1.5:18550".into(), "https://builder.example".into()];
+        let lists = vec![BuilderList { operator: 1, origins, is_complete: true }];
+        view.clusters[0].gloas.builders = Some(BuildersView { lists, ..BuildersView::default() });
         view.checks = checks(&view, &Machine { free_mib: Some(90_000), ..Machine::default() });
         let mut settings = DisclosureSettings::default();
         settings.apply(decisions(&[NodeFact::Wake], Some("maya@example.org")));
@@ -355,14 +386,18 @@ mod tests {
     }
 
     /// Facts as another operator receives them.
-    fn received(notes: &[Note; 2]) -> OwnFacts {
-        let [about, state] = notes;
-        OwnFacts { about: AboutNote::read(about).unwrap(), state: StateNote::read(state).unwrap() }
+    fn received(notes: &[Note; 3]) -> OwnFacts {
+        let [about, state, builders] = notes;
+        OwnFacts {
+            about: AboutNote::read(about).unwrap(),
+            state: StateNote::read(state).unwrap(),
+            builders: BuildersNote::read(builders).unwrap(),
+        }
     }
 
     #[test]
     fn view_has_all_facts_about_the_node() {
-        let OwnFacts { about, state } = own_facts();
+        let OwnFacts { about, state, .. } = own_facts();
         let beacon_nodes =
             [("Teku", Some("Geth")), ("Nimbus", None)].map(|(consensus, execution)| {
                 BeaconClients {
@@ -373,6 +408,12 @@ mod tests {
         assert_eq!(about.clients.beacon_nodes, beacon_nodes);
         assert_eq!((state.beacon_nodes, state.unseen), (Some((2, 2)), Some(vec![operator(1)])));
         assert_eq!(state.disk_full_in_days, Some(None));
+    }
+
+    #[test]
+    fn builders_on_a_private_network_are_never_shared() {
+        let public = vec!["https://builder.example".to_owned()];
+        assert_eq!(own_facts().builders, BuildersNote::new(public, false));
     }
 
     #[test]

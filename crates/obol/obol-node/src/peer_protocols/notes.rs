@@ -15,12 +15,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
+use hearth_api::builders::BuilderList;
 use hearth_api::deposit::DepositWord;
 use hearth_api::error::UiError;
 use hearth_files::state::{LONG_NOTES, NOTES, StateFile};
 use hearth_home::clock;
 use hearth_monitor::status::ViewPart;
 use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote};
+use hearth_obol::wire::builders_note::{BUILDERS_NOTE, BuildersNote};
 use hearth_obol::wire::deposit_note::{DEPOSIT_NOTE, DepositNote};
 use hearth_obol::wire::notes::{
     ExportedNote, NOTES_FRAME_BYTES, NOTES_PROTOCOL, Note, Notes, ReceivedNotes,
@@ -139,8 +141,8 @@ impl NoteBook {
     }
 
     /// Builds the parts of the status that come from notes: each operator's clients, the health of
-    /// its node, and its announced requests about the stake.
-    pub(crate) fn view_parts(&self) -> [ViewPart; 3] {
+    /// its node, its builders, and its announced requests about the stake.
+    pub(crate) fn view_parts(&self) -> [ViewPart; 4] {
         let about = self.notes.with_kind(ABOUT_NOTE);
         let about = about.filter_map(|(author, note)| {
             Some((author.share().get(), AboutNote::read(&note)?.clients))
@@ -157,6 +159,7 @@ impl NoteBook {
         [
             ViewPart::About(about.collect()),
             ViewPart::States(states.collect()),
+            ViewPart::ReportedBuilders(reported_builders(&self.notes)),
             ViewPart::StakeNotes(requests.iter().filter_map(facts::stake_announcement).collect()),
         ]
     }
@@ -269,6 +272,19 @@ impl NoteBook {
             });
         }
     }
+}
+
+/// Returns the builders that each operator reports.
+fn reported_builders(notes: &Notes) -> Vec<BuilderList> {
+    let lists = notes.with_kind(BUILDERS_NOTE).filter_map(|(author, note)| {
+        let builders = BuildersNote::read(&note)?;
+        Some(BuilderList {
+            operator: author.share().get(),
+            origins: builders.origins().to_vec(),
+            is_complete: builders.is_complete(),
+        })
+    });
+    lists.collect()
 }
 
 /// Returns the deposits that operators have announced, each with the stake that its author saw

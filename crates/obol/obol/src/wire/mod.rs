@@ -13,6 +13,7 @@
 pub mod about_note;
 pub mod absence_note;
 mod attester;
+pub mod builders_note;
 pub mod charter_note;
 mod consensus;
 pub mod deposit_note;

@@ -37,6 +37,7 @@ use validators::{exiting_validators, follow_exits, needed_until, stage, update_v
 use wait::Wait;
 
 use super::absence;
+use super::builders::BuilderFacts;
 use super::dependencies::DependencyFacts;
 use super::deposit::DepositFacts;
 use super::duty_log::{DutyLog, DutyResult};
@@ -96,6 +97,7 @@ pub(super) struct ClusterState {
     /// Requests from the withdrawal address, such as forced exits, each with the number of the
     /// operator that announced it.
     announced: Vec<(u8, StakeAnnouncement)>,
+    builders: BuilderFacts,
     dependencies: DependencyFacts,
     fee_recipients: FeeRecipientCheck,
 }
@@ -126,6 +128,7 @@ impl ClusterState {
             disclosure_decided: true,
             deposit: DepositFacts::default(),
             announced: Vec::new(),
+            builders: BuilderFacts::default(),
             dependencies: DependencyFacts::default(),
             fee_recipients: FeeRecipientCheck::default(),
         }
@@ -456,7 +459,14 @@ impl ClusterState {
     /// Replaces a part of the view.
     fn apply_view_part(&mut self, cluster: &mut ClusterView, part: ViewPart) {
         match part {
-            ViewPart::LacksBuilders => cluster.gloas.lacks_builders = true,
+            ViewPart::OwnBuilders(own) => {
+                self.builders.own = Some(own);
+                self.builders.show(cluster, self.operator_number());
+            }
+            ViewPart::ReportedBuilders(reported) => {
+                self.builders.reported = reported;
+                self.builders.show(cluster, self.operator_number());
+            }
             ViewPart::NeedWholeBlocks(operators) => {
                 let numbers = operators.iter().map(|operator| operator.share().get());
                 cluster.gloas.need_whole_blocks = numbers.collect();

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::absence::AbsencesView;
+use hearth_api::builders::BuilderList;
 use hearth_api::charter::BudgetStatus;
 use hearth_api::checks::RouterState;
 use hearth_api::contact::ContactView;
@@ -12,15 +13,16 @@ use hearth_api::disclosure::NodeCondition;
 use hearth_api::fee_recipient::FeeRecipientProposal;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::StakeAnnouncement;
-use hearth_types::{OperatorClients, OperatorIndex, ShareIndex};
+use hearth_types::{Builder, OperatorClients, OperatorIndex, ShareIndex};
 
 use super::dependencies::Descriptions;
 
 /// A part of a cluster's view. It replaces the previous part of the same kind.
 pub enum ViewPart {
-    /// The user wants blocks from builders, but hasn't listed any builders for after the Gloas
-    /// fork.
-    LacksBuilders,
+    /// The builders that this node signs requests for from Gloas on. Only sent if `builders` is on.
+    OwnBuilders(Vec<Builder>),
+    /// The builders that the operators report. Their origins don't have to be valid.
+    ReportedBuilders(Vec<BuilderList>),
     /// The user has listed builders, but this cluster doesn't use them.
     IgnoresBuilderUrls,
     /// State of the port mapping.

@@ -58,7 +58,7 @@ pub(crate) fn change(home: &Path, request: &ChangeConfigRequest) -> Result<Outco
         for draft in
             drafts.iter_mut().filter(|draft| meant.iter().any(|file| file.folder == draft.folder))
         {
-            *draft = edited(draft, edit)?;
+            *draft = edited(draft, edit, &files.node.settings)?;
             if let (None, Ok(path)) = (&draft.cluster, KeyPath::parse(&edit.key)) {
                 node_keys.push(path.key);
             }
@@ -151,7 +151,11 @@ fn has_stray(file: &SettingsFile, name: &str) -> bool {
 
 /// Returns the file with the edit applied. Other invalid settings don't block the edit, so that
 /// they can be repaired one by one.
-fn edited(before: &SettingsFile, edit: &ConfigEdit) -> Result<SettingsFile, UiError> {
+fn edited(
+    before: &SettingsFile,
+    edit: &ConfigEdit,
+    node: &Settings,
+) -> Result<SettingsFile, UiError> {
     // Unsetting is refused if it causes a new problem, which means that it left a table incomplete.
     let Some(typed) = &edit.value else {
         let after = before.with_text(edit::unset(&before.text, &edit.key)?)?;
@@ -169,8 +173,13 @@ fn edited(before: &SettingsFile, edit: &ConfigEdit) -> Result<SettingsFile, UiEr
     };
 
     let path = KeyPath::parse(&edit.key)?;
+    // A redacted URL may stand for one that a cluster inherits from the node.
+    let is_inherited = before.cluster.is_some()
+        && path.key.scope == Scope::Both
+        && (path.key.read)(&before.settings) == (path.key.read)(&Settings::default());
+    let stored = (path.key.read)(if is_inherited { node } else { &before.settings });
     let set_in = |text: &str| {
-        let text = edit::set(text, path, typed.reveal(), &(path.key.read)(&before.settings))?;
+        let text = edit::set(text, path, typed.reveal(), &stored)?;
         check_size(&text).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         before.with_text(text)
     };

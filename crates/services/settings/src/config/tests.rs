@@ -334,6 +334,20 @@ fn change_reaches_the_only_cluster_and_several_need_a_choice() {
     assert!(set_in("..", "listen", "0.0.0.0:4003").is_err());
 }
 
+#[test]
+fn cluster_can_extend_an_inherited_list_without_retyping_its_secrets() {
+    let text = "builder-urls = ['https://one.example/v1/hunter2']\n";
+    let home = Home::new(text);
+    let family = home.add_cluster("family", "");
+    let edit = request("builder-urls", Some("https://one.example/… https://two.example"));
+    let target = ConfigTarget::Cluster("family".into());
+    change_files(home.path(), &ChangeConfigRequest { target, ..edit }).unwrap();
+
+    let urls = Settings::load(&family).unwrap().builder_urls.into_iter().map(|builder| builder.url);
+    assert_eq!(Vec::from_iter(urls), ["https://one.example/v1/hunter2", "https://two.example/"]);
+    assert_eq!(home.text(), text);
+}
+
 #[tokio::test]
 async fn running_node_shows_its_options_and_what_needs_a_restart() {
     let home = Home::new("beacon-nodes = 'https://a.example/one'\n");

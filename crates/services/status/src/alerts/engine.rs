@@ -19,6 +19,7 @@ use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorS
 use hearth_types::{ClusterId, DutyKind, ShareIndex, ValidatorIndex};
 
 use super::away::{self, Absence};
+use super::builders::builders_finding;
 use super::duties::{DutyTracker, MissedStages};
 use super::fees::FeeTracker;
 use super::findings::{
@@ -500,6 +501,7 @@ impl AlertEngine {
             findings.extend(self.fee_findings(now_ms, cluster, may_be_explained || is_pausing));
             findings.extend(change_findings(cluster));
             findings.extend(gloas_findings(cluster));
+            findings.push(builders_finding(cluster));
 
             for seat in cluster.seats.iter().filter(|seat| !seat.me) {
                 let signatures = self.signatures.get(&cluster.id);

@@ -14,6 +14,7 @@ use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 
 use super::away::{AWAY_MINUTES, AWAY_MISSES};
 use super::budget::BUDGET_VOTES;
+use super::builders::{no_builders_action, no_builders_text, no_builders_title};
 use super::definition::{CostOfWaiting, Definition, End, Recall, Rule, Steps};
 use super::finality::MissCost;
 use super::findings::OTHER_CHAIN_DUTIES;
@@ -586,10 +587,10 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Fees,
             recall: Recall::Settled,
         },
-        AlertKind::NoBuilders { from_ms } => Definition {
-            title: text!("alert.noBuilders.title"),
-            text: text!("alert.noBuilders.text", date = date(*from_ms)),
-            action: Some(text!("alert.noBuilders.action")),
+        AlertKind::NoBuilders { from_ms, closest } => Definition {
+            title: no_builders_title(*closest),
+            text: no_builders_text(*from_ms, *closest),
+            action: Some(no_builders_action(*closest)),
             rule: Rule::when(text!("condition.noBuilders")),
             steps: Steps::Action,
             waiting: CostOfWaiting::Nothing,

@@ -82,13 +82,12 @@ pub(super) const fn urgency(now_ms: u64, from_ms: u64) -> Severity {
     }
 }
 
-/// Checks what a cluster would lose at the Gloas fork: operators whose software is outdated, the
-/// ability to propose blocks or large blocks, or its builders.
+/// Checks what a cluster would lose at the Gloas fork: operators whose software is outdated, or the
+/// ability to propose blocks or large blocks.
 ///
 /// Source: obol-gloas.md 3.
-pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 3] {
-    let GloasView { from_ms, outdated, other_blocks, lacks_builders, need_whole_blocks } =
-        &cluster.gloas;
+pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 2] {
+    let GloasView { from_ms, outdated, other_blocks, need_whole_blocks, .. } = &cluster.gloas;
     let names = |numbers: &[u8]| -> Vec<String> {
         cluster
             .seats
@@ -137,12 +136,6 @@ pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 3] {
     [
         finding(Cause::OperatorsNotReady(cluster.id), not_ready, severity, is_mixed),
         Finding { delays: LARGE_BLOCK_DELAYS, ..large_blocks },
-        finding(
-            Cause::NoBuilders(cluster.id),
-            AlertKind::NoBuilders { from_ms },
-            Severity::Warning,
-            *lacks_builders,
-        ),
     ]
 }
 

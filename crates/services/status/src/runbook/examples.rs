@@ -135,7 +135,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
             unknown: Vec::new(),
         },
         AlertKind::LargeBlocksAtRisk { names: vec!["Sam".into()] },
-        AlertKind::NoBuilders { from_ms: 1_800_000_000_000 },
+        AlertKind::NoBuilders { from_ms: 1_800_000_000_000, closest: None },
         AlertKind::Leaving { validators, days: 1, unsigned: 1, announced_by: Vec::new() },
         AlertKind::SsvLiquidated { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvBalanceLow { owner: owner(), operators: operators_of(), days: 20 },

@@ -1,6 +1,8 @@
 //! Alerts before a network upgrade.
 
 use hearth_api::alerts::{Alert, Severity};
+use hearth_api::builders::{BuilderSupport, BuildersView};
+use hearth_api::feature::Feature;
 use hearth_api::updates::ReleaseView;
 use hearth_api::view::GloasView;
 
@@ -190,4 +192,59 @@ fn owner_with_builders_is_told_what_to_set_once_gloas_is_scheduled() {
             GloasView { from_ms, lacks_builders, ..GloasView::default() };
         assert_eq!(format!("{:?}", alert(owner, "no_builders")).contains("builder-urls"), is_told);
     }
+}
+
+/// A node with builders on, in a cluster of four with a single builder.
+fn owner_with_builder(listed_by: &[u8], unknown: &[u8]) -> Owner {
+    let mut owner = Owner::with_validators(1);
+    let host = "builder.example".to_owned();
+    let support =
+        vec![BuilderSupport { host, listed_by: listed_by.into(), unknown: unknown.into() }];
+    let builders = Some(BuildersView { enabled: true, support, lists: Vec::new() });
+    owner.view.clusters[0].gloas =
+        GloasView { from_ms: Some(FORK_MS), builders, ..GloasView::default() };
+    owner
+}
+
+/// The alert about builders, once the operators' lists have had five minutes to arrive.
+fn builders_alert(mut owner: Owner) -> Option<Alert> {
+    for minutes_left in (1..=5).rev() {
+        let _told = owner.engine.update(NOW_MS - minutes_left * MINUTE, &owner.view);
+        assert!(owner.engine.current().iter().all(|alert| alert.kind.code() != "no_builders"));
+    }
+    alert(owner, "no_builders")
+}
+
+#[test]
+fn owner_is_told_unless_a_builder_is_known_to_have_a_threshold() {
+    let too_few = builders_alert(owner_with_builder(&[1], &[4])).unwrap();
+    assert_eq!(too_few.title, "No builder has enough operators");
+    assert!(too_few.text.contains("1 of 4 operators, 3 needed (1 unknown)"), "{}", too_few.text);
+
+    let unknown = builders_alert(owner_with_builder(&[1], &[3, 4])).unwrap();
+    assert_eq!(unknown.title, "Your builders may not have enough operators");
+
+    assert_eq!(builders_alert(owner_with_builder(&[1, 2, 3], &[4])), None);
+}
+
+#[test]
+fn threshold_of_builders_does_not_matter_while_they_are_off() {
+    let mut owner = owner_with_builder(&[2], &[]);
+    owner.view.clusters[0].gloas.builders.as_mut().unwrap().enabled = false;
+    assert_eq!(builders_alert(owner), None);
+}
+
+#[test]
+fn committee_is_only_told_about_an_empty_list_and_only_for_its_own_validators() {
+    let committee = |lacks_builders, for_customers| {
+        let mut owner = owner_with_builder(&[1], &[2, 3, 4]);
+        let cluster = &mut owner.view.clusters[0];
+        cluster.features = Some(vec![Feature::OperatorKey, Feature::BuilderUrls]);
+        cluster.gloas.lacks_builders = lacks_builders;
+        cluster.for_customers = for_customers;
+        owner
+    };
+    assert_eq!(builders_alert(committee(false, false)), None);
+    assert!(alert(committee(true, false), "no_builders").is_some());
+    assert_eq!(alert(committee(true, true), "no_builders"), None);
 }

@@ -4,6 +4,7 @@
 //! every feature that uses notes, the node stops sending and answering those messages.
 
 use hearth_obol::wire::about_note::ABOUT_NOTE;
+use hearth_obol::wire::builders_note::BUILDERS_NOTE;
 use hearth_obol::wire::charter_note::{CHARTER_NOTE, CharterNote};
 use hearth_obol::wire::deposit_note::DEPOSIT_NOTE;
 use hearth_obol::wire::notes::{Note, Notes};
@@ -36,7 +37,8 @@ pub(super) fn has_notes_for_others(
     };
     let is_recent = |note: &Note| now.millis_since(note.at) < WITHDRAWAL_MS;
 
-    let kinds = [ABOUT_NOTE, STATE_NOTE, CHARTER_NOTE, DEPOSIT_NOTE, PLAN_NOTE, SHARED_NOTE];
+    let kinds =
+        [ABOUT_NOTE, STATE_NOTE, BUILDERS_NOTE, CHARTER_NOTE, DEPOSIT_NOTE, PLAN_NOTE, SHARED_NOTE];
     kinds.into_iter().any(|kind| {
         let mut own_notes = notes.with_kind(kind).filter(|(author, _)| *author == me);
         own_notes.any(|(_, note)| is_in_effect(kind, &note) || is_recent(&note))

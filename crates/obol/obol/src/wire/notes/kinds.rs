@@ -6,6 +6,7 @@
 use thiserror::Error;
 
 use super::message::Entry;
+use crate::wire::builders_note::{BUILDERS_NOTE_LIFETIME_MS, MAX_BUILDERS_NOTE_BYTES};
 
 /// Maximum length of the name of a kind, in bytes.
 pub(super) const MAX_KIND_BYTES: usize = 16;
@@ -46,7 +47,7 @@ pub(super) struct Limits {
 }
 
 /// Kinds that this version knows.
-pub(super) static KINDS: [Limits; 11] = [
+pub(super) static KINDS: [Limits; 12] = [
     Limits {
         kind: "deposit",
         bytes: 1 << 10,
@@ -68,6 +69,14 @@ pub(super) static KINDS: [Limits; 11] = [
         bytes: 1 << 10,
         notes: 1,
         kept_ms: 15 * MINUTE,
+        every_ms: MINUTE,
+        is_replaceable: true,
+    },
+    Limits {
+        kind: "builders",
+        bytes: MAX_BUILDERS_NOTE_BYTES,
+        notes: 1,
+        kept_ms: BUILDERS_NOTE_LIFETIME_MS,
         every_ms: MINUTE,
         is_replaceable: true,
     },
