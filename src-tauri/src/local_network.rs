@@ -13,7 +13,8 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6, UdpSocket};
 use netdev::Interface;
 
 /// The UI's commands that can make `ssh` or the node connect to another computer at home.
-const LOCAL_NETWORK_COMMANDS: [&str; 3] = ["app_server", "find_beacons", "search_home"];
+const LOCAL_NETWORK_COMMANDS: [&str; 4] =
+    ["app_server", "app_new_server", "find_beacons", "search_home"];
 const DISCARD_PORT: u16 = 9;
 
 /// Brings up the question on macOS, without waiting for the answer. Does nothing on other systems.
@@ -117,7 +118,7 @@ mod tests {
         let main = include_str!("main.rs");
         let rpc = include_str!("rpc.rs");
         for (code, request, later) in [
-            (main, "local_network::request_access();", "server::resume("),
+            (main, "local_network::request_access();", ".resume(app"),
             (main, "local_network::request_access();", "spawn(start_node("),
             (rpc, "local_network::request_access_for(command);", "server::handle_request("),
             (rpc, "local_network::request_access_for(command);", "None => handle_for_local_node("),

@@ -1,9 +1,9 @@
 //! Hearth's desktop app: a Tauri shell with one window, a tray icon and desktop notifications.
 //!
 //! The app performs no validator duties. Those belong to the *node* (`hearth run`), a separate
-//! process that keeps running after the app quits. The app shows one node at a time: the one on
-//! this computer, one on a [`server`] that it reaches over SSH, or a simulated one in a
-//! [`practice`] run.
+//! process that keeps running after the app quits. It watches all of the owner's [`nodes`]: the one
+//! on this computer, and one on each [`server`] that it reaches over SSH. The window shows one of
+//! them at a time, or a simulated one in a [`practice`] run.
 //!
 //! The *page* is the web UI in the window (`ui/`), and the *owner* is the person who runs the node.
 //! The page gets the node's state as events from [`node_connection`], which speaks `hearth-api`
@@ -12,7 +12,7 @@
 //!
 //! ```text
 //! rpc, node_connection     the page's requests, and the events that it gets back
-//! shown_node               which node the window shows
+//! nodes, shown_node        the owner's nodes, and which one the window shows
 //! server, practice         a node on a server, and a practice run
 //! launch, supervise        starting the local node, and restarting it after a crash
 //! always_on, login         starting the node at boot, and the app at sign-in
@@ -41,6 +41,7 @@ mod local_network;
 mod login;
 mod named_files;
 mod node_connection;
+mod nodes;
 mod notify;
 mod opener;
 mod practice;
@@ -71,13 +72,10 @@ use tauri_plugin_window_state::StateFlags;
 
 use launch::{Launcher, StartCause};
 use named_files::NamedFiles;
-use node_connection::{Endpoint, NodeConnection};
+use nodes::Nodes;
 use practice::PracticeKind;
-use report::CollectedReport;
-use server::ChosenServer;
 use shown_node::{ShownNode, open_own};
 use tray::TrayState;
-use wallet::WalletHandle;
 use window::{PendingNavigation, Placement};
 
 #[cfg(test)]
@@ -124,7 +122,6 @@ fn main() -> ExitCode {
         // arrives that early.
         .manage(PendingNavigation::default())
         .manage(ShownNode::default())
-        .manage(ChosenServer::default())
         .invoke_handler(tauri::generate_handler![rpc::rpc])
         .setup(|app| {
             // Tauri would panic if the setup returned an error, such as a missing web view.
@@ -153,17 +150,12 @@ fn report_no_window(error: &dyn std::fmt::Display) {
     tracing::error!(%error, "cannot open the window");
 }
 
-/// Sets up the app's state and tray, connects to a node, and opens the first window.
+/// Sets up the app's state and tray, connects to the nodes, and opens the first window.
 fn start(app: &mut App) -> anyhow::Result<()> {
-    let launcher = Launcher::for_this_computer(app.path().local_data_dir()?);
-    let connection =
-        shown_node::connect(app.handle(), Endpoint::Folder(launcher.folder().to_owned()), None);
-    app.manage(TrayState::new(connection.view.clone()));
-    app.manage(launcher);
-    app.manage(connection);
-    app.manage(CollectedReport::default());
+    app.manage(Launcher::for_this_computer(app.path().local_data_dir()?));
+    app.manage(Nodes::new(app.handle())?);
+    app.manage(TrayState::default());
     app.manage(NamedFiles::default());
-    app.manage(WalletHandle::default());
 
     // If the app is already running, pass it our arguments and exit.
     #[cfg(unix)]
@@ -186,23 +178,17 @@ fn start(app: &mut App) -> anyhow::Result<()> {
     let arguments: Vec<String> = std::env::args().collect();
     let only_demo = has_flag(&arguments, DEMO_FLAG);
 
-    // Reconnect to the server of the last run, if there was one. SSH may only prompt the owner if
+    // Reconnect to the saved servers. SSH may only prompt the owner if
     // they opened the app themselves to see their node.
     let shows_prompts = !only_demo && !has_flag(&arguments, login::HIDDEN_FLAG);
     let login = if shows_prompts { Login::ByOwner } else { Login::Automatic };
-    let server = server::resume(app.handle(), login);
-    if let Some(server) = &server {
-        app.state::<NodeConnection>().switch_to(server.endpoint());
-    }
+    app.state::<Nodes>().resume(app.handle(), login);
 
     let expects_node = !only_demo;
     tauri::async_runtime::spawn(tray::run_update_loop(app.handle().clone(), expects_node));
     if only_demo {
         tauri::async_runtime::spawn(start_with_demo(app.handle().clone()));
         return Ok(());
-    }
-    if server.is_some() {
-        return open_first_window(app, &arguments);
     }
 
     let node_start = tauri::async_runtime::spawn(start_node(app.handle().clone()));
@@ -231,9 +217,18 @@ fn open_first_window(app: &App, arguments: &[String]) -> anyhow::Result<()> {
 }
 
 /// Makes sure that the local node is running when the app starts, and that it's restarted if it
-/// exits unexpectedly. A node that its owner stopped stays stopped.
+/// exits unexpectedly. A node that its owner stopped stays stopped, and so does one that the app
+/// [holds](nodes::local_node).
 async fn start_node(app: AppHandle) {
     let launcher = app.state::<Launcher>();
+    let nodes = app.state::<Nodes>();
+    if nodes.holds_local() {
+        if nodes.shown().server.is_none() {
+            nodes.wake_local(&launcher).await;
+        }
+        return;
+    }
+
     match Client::connect(launcher.folder(), Role::Window).await {
         // The node is already running. Supervise it, unless a service does that.
         Ok(mut node) => {
@@ -268,7 +263,7 @@ fn on_second_start(app: &AppHandle, arguments: &[String]) {
 
     let route = deep_link::first_route(arguments.iter().map(String::as_str));
     if route.is_some() || !has_flag(arguments, login::HIDDEN_FLAG) {
-        open_own(app, route.as_deref().unwrap_or_default());
+        open_own(app, None, route.as_deref().unwrap_or_default());
     }
 }
 
@@ -289,7 +284,7 @@ fn on_event(app: &AppHandle, event: &RunEvent) {
         #[cfg(target_os = "macos")]
         RunEvent::Opened { urls } => {
             if let Some(route) = deep_link::first_route(urls.iter().map(|url| url.as_str())) {
-                open_own(app, &route);
+                open_own(app, None, &route);
             }
         }
         #[cfg(target_os = "macos")]

@@ -67,7 +67,6 @@ impl Endpoint {
 /// Controls the background task that stays connected to a node.
 #[derive(Debug)]
 pub(crate) struct NodeConnection {
-    endpoint: watch::Sender<Endpoint>,
     refresh: mpsc::Sender<()>,
     /// Latest view of the node.
     pub(crate) view: watch::Receiver<Option<Arc<NodeView>>>,
@@ -75,7 +74,7 @@ pub(crate) struct NodeConnection {
 
 /// The other end of [`NodeConnection`], which the background task owns.
 pub(crate) struct ConnectionDriver {
-    endpoint: watch::Receiver<Endpoint>,
+    endpoint: Endpoint,
     refresh: mpsc::Receiver<()>,
     /// Publishes the latest view to [`NodeConnection::view`].
     latest_view: watch::Sender<Option<Arc<NodeView>>>,
@@ -85,18 +84,12 @@ impl NodeConnection {
     /// Creates both ends of a connection. Nothing connects until the second end is passed to
     /// [`run_connection`].
     pub(crate) fn new(endpoint: Endpoint) -> (Self, ConnectionDriver) {
-        let (endpoint, current) = watch::channel(endpoint);
         let (refresh, requests) = mpsc::channel(1);
         let (seen, view) = watch::channel(None);
         (
-            Self { endpoint, refresh, view },
-            ConnectionDriver { endpoint: current, refresh: requests, latest_view: seen },
+            Self { refresh, view },
+            ConnectionDriver { endpoint, refresh: requests, latest_view: seen },
         )
-    }
-
-    /// Connects to another node, and forgets the view.
-    pub(crate) fn switch_to(&self, endpoint: Endpoint) {
-        self.endpoint.send_replace(endpoint);
     }
 
     /// Makes the next event a full snapshot of the view, for a page that is new or has missed
@@ -131,33 +124,15 @@ impl Ask for LocalNode<'_> {
     }
 }
 
-/// Follows the current endpoint and passes its events to `send`, starting over whenever the
-/// endpoint is switched. Returns once the node is unreachable and the [`NodeConnection`] has been
-/// dropped.
+/// Keeps reconnecting to the node, and passes its events to `send`. Returns once the node is
+/// unreachable and the [`NodeConnection`] has been dropped.
 pub(crate) async fn run_connection(mut source: ConnectionDriver, send: impl Fn(ConnectionEvent)) {
-    let mut endpoints = source.endpoint.clone();
-    loop {
-        let endpoint = endpoints.borrow_and_update().clone();
-        tokio::select! {
-            () = follow_endpoint(&endpoint, &mut source, &send) => return,
-            Ok(()) = endpoints.changed() => {}
-        }
-        source.latest_view.send_replace(None);
-    }
-}
-
-/// Keeps reconnecting to one endpoint, until the [`NodeConnection`] is dropped.
-async fn follow_endpoint(
-    endpoint: &Endpoint,
-    source: &mut ConnectionDriver,
-    send: &impl Fn(ConnectionEvent),
-) {
     let began = Instant::now();
     loop {
-        let error = match endpoint.connect().await.and_then(Client::follow) {
+        let error = match source.endpoint.connect().await.and_then(Client::follow) {
             Ok(subscription) => {
                 send(ConnectionEvent::Connected);
-                forward_view_changes(source, subscription, send).await
+                forward_view_changes(&mut source, subscription, &send).await
             }
             Err(error)
                 if error.code == ErrorCode::NotRunning && began.elapsed() < STARTUP_GRACE =>

@@ -8,11 +8,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::alerts::{AlertChange, AlertDiff, QuietPolicy, Severity};
+use hearth_api::alerts::{AlertChange, AlertDiff, AlertKind, QuietPolicy, Severity};
 use hearth_api::duty::Mark;
+use hearth_api::health::HealthState;
 use hearth_api::view::{ClusterStage, NodeView, STALE_MS};
 use hearth_remote::{LinkState, Outage, Phase, Silent};
 use hearth_text::text;
+use hearth_types::ClusterId;
 use hearth_types::system::System;
 
 /// The ID under which the system lists the app's notifications, and lets the user mute them.
@@ -48,7 +50,7 @@ pub(crate) enum NotificationUpdate {
     Resolved {
         /// Key of the shown notification.
         key: AlertKey,
-        /// Title of the alert.
+        /// Says what has recovered.
         title: String,
     },
 }
@@ -60,6 +62,8 @@ struct AlertText {
     body: String,
     /// Whether it's a one-off event, whose end isn't announced.
     is_event: bool,
+    /// The cluster that has stopped signing, if the alert is about that.
+    stopped_cluster: Option<ClusterId>,
 }
 
 /// Decides which notifications are shown.
@@ -87,7 +91,7 @@ impl Notifier {
         self.paused_until_ms = ms;
     }
 
-    pub(crate) fn is_paused(&self, now_ms: u64) -> bool {
+    fn is_paused(&self, now_ms: u64) -> bool {
         now_ms < self.paused_until_ms
     }
 
@@ -170,7 +174,8 @@ impl Notifier {
                 }
                 AlertChange::Over { what, .. } if what.is_event => {}
                 AlertChange::Over { key, what } => {
-                    updates.push(NotificationUpdate::Resolved { key, title: what.title })
+                    let title = recovery_title(&key, &what, fresh);
+                    updates.push(NotificationUpdate::Resolved { key, title });
                 }
             }
         }
@@ -190,7 +195,13 @@ impl Notifier {
                     Some(action) => format!("{} {action}", alert.text),
                     None => alert.text.clone(),
                 };
-                AlertText { title: view.title_of(alert), body, is_event: alert.kind.is_event() }
+                let is_outage = matches!(alert.kind, AlertKind::NotSigning { .. });
+                AlertText {
+                    title: view.title_of(alert),
+                    body,
+                    is_event: alert.kind.is_event(),
+                    stopped_cluster: if is_outage { alert.cluster } else { None },
+                }
             };
             alerts.extend(self.alerts.entry_for(alert, describe));
         }
@@ -210,7 +221,7 @@ impl Notifier {
                 let what = AlertText {
                     title: text!("notification.silent.title"),
                     body: text!("notification.silent.text"),
-                    is_event: false,
+                    ..AlertText::default()
                 };
                 alerts.insert(UNRESPONSIVE_KEY.into(), (Severity::Critical, what));
                 alerts.remove(UNREACHABLE_KEY);
@@ -219,7 +230,7 @@ impl Notifier {
                 let what = AlertText {
                     title: text!("remote.silent.title"),
                     body: text!("remote.silent.text"),
-                    is_event: false,
+                    ..AlertText::default()
                 };
                 alerts.insert(UNREACHABLE_KEY.into(), (Severity::Warning, what));
             }
@@ -249,6 +260,32 @@ impl Notifier {
             }
         }
         updates
+    }
+}
+
+/// The title of the notification that says that an alert is over. It must not read like a new
+/// problem.
+fn recovery_title(key: &str, alert: &AlertText, view: Option<&NodeView>) -> String {
+    match key {
+        UNRESPONSIVE_KEY => return text!("notification.resolved.silent"),
+        UNREACHABLE_KEY => return text!("notification.resolved.unreachable"),
+        _ => {}
+    }
+
+    // An outage also ends when its validators exit, or its cluster is removed.
+    let clusters = Vec::from_iter(view.into_iter().flat_map(NodeView::without_customers));
+    let signing = clusters.iter().find(|cluster| {
+        Some(cluster.id) == alert.stopped_cluster
+            && cluster.stage == ClusterStage::Active
+            && cluster.health.state <= HealthState::NeedsYou
+    });
+    let sentence = text!("notification.resolved.signing");
+    match signing {
+        Some(cluster) if clusters.len() > 1 => {
+            text!("cluster.sentence", name = cluster.name, sentence)
+        }
+        Some(_) => sentence,
+        None => text!("notification.resolved", title = alert.title),
     }
 }
 
@@ -308,7 +345,7 @@ impl Desktop {
             }
             NotificationUpdate::Resolved { key, title } => {
                 self.close(&key);
-                self.show(None, &notification(&text!("notification.resolved"), &title, false));
+                self.show(None, &notification(&title, "", false));
             }
         }
     }
@@ -360,7 +397,7 @@ mod tests {
             NotificationUpdate::Show { title, body, stays, .. } => {
                 format!("show {title}: {body}{}", if *stays { " stays" } else { "" })
             }
-            NotificationUpdate::Resolved { title, .. } => format!("over {title}"),
+            NotificationUpdate::Resolved { title, .. } => title.clone(),
         };
         updates.iter().map(word).collect()
     }
@@ -375,11 +412,39 @@ mod tests {
             ("continues with other numbers", vec![alert(8, "warning")], vec![]),
             ("worse", vec![alert(7, "critical")], vec!["show 7 MiB: It is so. Make room. stays"]),
             ("better", vec![alert(7, "warning")], vec![]),
-            ("over", vec![], vec!["over 7 MiB"]),
+            ("over", vec![], vec!["Resolved: 7 MiB"]),
             ("still over", vec![], vec![]),
         ] {
             let updates = notifier.update(1_000, Some(&view(1_000, alerts)));
             assert_eq!(words(&updates), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn end_of_an_outage_says_that_the_validator_signs_only_if_it_does() {
+        let id = format!("0x{}", "1".repeat(64));
+        let kind =
+            json!({"code": "not_signing", "here": 2, "needed": 3, "missing": [], "reason": null});
+        let outage = Alert {
+            kind: serde_json::from_value(kind).unwrap(),
+            cluster: serde_json::from_value(json!(id)).unwrap(),
+            title: "Not enough operators to sign".into(),
+            ..alert(9, "critical")
+        };
+        for (stage, flame, expected) in [
+            ("active", "low", "Your validator is signing again"),
+            ("active", "ash", "Resolved: Not enough operators to sign"),
+            ("exited", "lit", "Resolved: Not enough operators to sign"),
+        ] {
+            let cluster = json!({"id": id, "name": "Home", "stage": stage, "needed": 3, "seats": [],
+                "validators": 1, "strip": [], "effectiveness": {},
+                "health": {"flame": flame, "sentence": "", "here": 3, "spare": 0}});
+            let clusters = vec![serde_json::from_value(cluster).unwrap()];
+
+            let mut notifier = Notifier::default();
+            notifier.update(1_000, Some(&view(1_000, vec![outage.clone()])));
+            let after = NodeView { clusters, ..view(2_000, vec![]) };
+            assert_eq!(words(&notifier.update(2_000, Some(&after))), [expected]);
         }
     }
 
@@ -408,7 +473,10 @@ mod tests {
         ] {
             assert_eq!(notifier.update(now_ms, Some(&view)), [], "{name}");
         }
-        assert_eq!(words(&notifier.update(50_000, Some(&view(50_000, vec![])))), ["over 9 MiB"]);
+        assert_eq!(
+            words(&notifier.update(50_000, Some(&view(50_000, vec![])))),
+            ["Resolved: 9 MiB"]
+        );
         assert_eq!(
             Notifier::default().update(30_000, Some(&starts(30_000))),
             [],
@@ -487,7 +555,7 @@ mod tests {
             1,
             "critical alerts are shown even if muted"
         );
-        assert_eq!(words(&notifier.update(5_000, Some(&view(5_000, vec![])))), ["over 9 MiB"]);
+        assert_eq!(words(&notifier.update(5_000, Some(&view(5_000, vec![])))), ["Resolved: 9 MiB"]);
     }
 
     #[test]
@@ -550,6 +618,6 @@ mod tests {
         );
         assert!(notifier.update(90_000, None).is_empty());
         let back = notifier.update(100_000, Some(&view(100_000, vec![alert(9, "warning")])));
-        assert_eq!(words(&back), ["over Your Hearth node isn't responding"]);
+        assert_eq!(words(&back), ["Your node is responding again"]);
     }
 }

@@ -1,8 +1,8 @@
-//! Tracks which node the window shows: the owner's real node, or the one in a practice run.
+//! Tracks which node the window shows: one of the owner's real nodes, or that of a practice run.
 //!
 //! A practice run is a cluster on a simulated chain, and the *page* is the web UI in the window. A
 //! loaded page belongs to one node. The window reloads when the node changes, so that nothing typed
-//! for one node can reach another. The connection to the owner's node stays open during a practice
+//! for one node can reach another. The connections to the owner's nodes stay open during a practice
 //! run, for the tray and the notifications.
 
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,12 +14,10 @@ use tauri::{AppHandle, Emitter, Manager};
 
 use crate::launch::Launcher;
 use crate::node_connection::{self, Endpoint, NodeConnection};
+use crate::nodes::{Node, Nodes};
 use crate::practice::{Practice, PracticeKind};
-use crate::{server, window};
-
-/// IDs of the owner's node, by where it runs. Each practice run gets a new ID between the two.
-const LOCAL_NODE: u64 = 0;
-const SERVER_NODE: u64 = 1 << 32;
+use crate::tray::now_ms;
+use crate::window;
 
 /// The practice run that the window shows.
 #[derive(Debug)]
@@ -29,7 +27,7 @@ pub(crate) struct ShownPractice {
     pub(crate) connection: NodeConnection,
 }
 
-/// Which node the window shows. Without a practice run, it's the owner's real node.
+/// Which node the window shows. Without a practice run, it's [`Nodes::shown`].
 #[derive(Debug, Default)]
 pub(crate) struct ShownNode {
     practice: Mutex<Option<Arc<ShownPractice>>>,
@@ -37,8 +35,15 @@ pub(crate) struct ShownNode {
     last_id: AtomicU64,
     /// Held while a practice run starts, so that two can't start at once.
     starting: tokio::sync::Mutex<()>,
-    /// A route for the owner's real node that is on hold until the practice run ends.
-    waiting_route: Mutex<Option<String>>,
+    /// A route for a real node that is on hold until the practice run ends.
+    waiting_route: Mutex<Option<WaitingRoute>>,
+}
+
+#[derive(Debug)]
+struct WaitingRoute {
+    /// The ID of its node, or `None` for the one that was shown before the practice run.
+    node: Option<u64>,
+    route: String,
 }
 
 impl ShownNode {
@@ -47,27 +52,46 @@ impl ShownNode {
     }
 }
 
-/// Returns the ID of the owner's real node.
-pub(crate) fn real_node_id(app: &AppHandle) -> u64 {
-    if server::in_use(app).is_some() { SERVER_NODE } else { LOCAL_NODE }
-}
-
-/// Starts a background connection to a node. `practice` is the ID of a practice run, or `None` for
-/// the owner's real node. The events are named after the node's ID, so only that node's page gets
-/// them.
-pub(crate) fn connect(
-    app: &AppHandle,
-    endpoint: Endpoint,
-    practice: Option<u64>,
-) -> NodeConnection {
+/// Starts a background connection to the node or practice run with this ID. The events are named
+/// after the ID, so only that node's page gets them.
+pub(crate) fn connect(app: &AppHandle, endpoint: Endpoint, id: u64) -> NodeConnection {
     let (connection, source) = NodeConnection::new(endpoint);
     let app = app.clone();
     tauri::async_runtime::spawn(node_connection::run_connection(source, move |event| {
-        let id = practice.unwrap_or_else(|| real_node_id(&app));
-        // A closed window gets no events. It requests the whole state when it opens.
-        let _unheard = app.emit(&format!("node/{id}"), event);
+        // A page that isn't loaded gets no events. It requests the whole state when it opens.
+        if shown_id(&app) == Some(id) {
+            let _unheard = app.emit(&format!("node/{id}"), event);
+        }
     }));
     connection
+}
+
+/// The ID of the node that the window shows, or `None` while the app is still starting.
+fn shown_id(app: &AppHandle) -> Option<u64> {
+    match app.state::<ShownNode>().practice() {
+        Some(practice) => Some(practice.id),
+        None => Some(app.try_state::<Nodes>()?.shown().id),
+    }
+}
+
+/// Loads a new page for one of the owner's nodes. Without a route, it opens where the node's setup
+/// stands.
+pub(crate) fn show(app: &AppHandle, node: &Node, route: Option<&str>) {
+    let nodes = app.state::<Nodes>();
+    nodes.set_shown(node.id);
+    match &node.server {
+        Some(server) => server.sign_in_if_signed_out(),
+        None => {
+            let app = app.clone();
+            tauri::async_runtime::spawn(async move {
+                app.state::<Nodes>().wake_local(&app.state::<Launcher>()).await;
+            });
+        }
+    }
+
+    let route = route.unwrap_or_else(|| nodes.observe(node).landing_route(now_ms()));
+    let shows_practice = false;
+    window::load_new_page(app, shows_practice, route);
 }
 
 /// Starts a practice run and shows it. Does nothing if one is already running.
@@ -80,7 +104,7 @@ pub(crate) async fn start_practice(app: &AppHandle, kind: PracticeKind) -> Resul
 
     let practice = Practice::start(app.state::<Launcher>().program(), kind).await?;
     let id = shown.last_id.fetch_add(1, Ordering::Relaxed) + 1;
-    let connection = connect(app, Endpoint::Folder(practice.process.folder.clone()), Some(id));
+    let connection = connect(app, Endpoint::Folder(practice.process.folder.clone()), id);
     *lock(&shown.practice) = Some(Arc::new(ShownPractice { id, practice, connection }));
 
     let route = if kind == PracticeKind::Rehearsal { "/plan" } else { "/" };
@@ -108,27 +132,50 @@ pub(crate) fn leave_practice(app: &AppHandle, next: AfterPractice) {
     std::thread::spawn(move || left.practice.process.end());
 
     let waiting = lock(&shown.waiting_route).take();
-    let route = match next {
-        AfterPractice::Home => "/",
-        AfterPractice::WaitingRoute => waiting.as_deref().unwrap_or("/"),
-        AfterPractice::Start => "/start",
+    let (node, route) = match (next, &waiting) {
+        (AfterPractice::WaitingRoute, Some(waiting)) => (waiting.node, waiting.route.as_str()),
+        (AfterPractice::Home | AfterPractice::WaitingRoute, _) => (None, "/"),
+        (AfterPractice::Start, _) => (None, "/start"),
     };
+    if let Some(other) = node.and_then(|id| hidden_node(app, id)) {
+        return show(app, &other, Some(route));
+    }
     let shows_practice = false;
     window::load_new_page(app, shows_practice, route);
 }
 
-/// Opens a route that is meant for the owner's node, such as an invitation. During a practice run,
-/// the route is put on hold, and the page offers to leave the practice run.
-pub(crate) fn open_own(app: &AppHandle, route: &str) {
-    let shown = app.state::<ShownNode>();
-    if route.is_empty() || shown.practice().is_none() {
-        return window::navigate(app, route);
+/// Opens a route on the real node with this ID. Without an ID, as for an invitation, it's the node
+/// that the owner has chosen to see. During a practice run, the route is put on hold, and the page
+/// offers to leave the practice run.
+pub(crate) fn open_own(app: &AppHandle, node: Option<u64>, route: &str) {
+    // An open menu may still offer a server that has been removed.
+    let is_gone = node.is_some_and(|id| app.state::<Nodes>().find(id).is_none());
+    if route.is_empty() || is_gone {
+        return window::navigate(app, "");
     }
 
-    // Never put the `stop` dialog on hold. Right after a practice run, the user could think that it
-    // stops the practice run, when it stops the real node.
-    *lock(&shown.waiting_route) = if route == "stop" { None } else { Some(route.to_owned()) };
-    window::navigate(app, "leave");
+    let shown = app.state::<ShownNode>();
+    if shown.practice().is_some() {
+        // Never put the `stop` dialog on hold. Right after a practice run, the user could think
+        // that it stops the practice run, when it stops the real node.
+        let waiting = WaitingRoute { node, route: route.to_owned() };
+        *lock(&shown.waiting_route) = if route == "stop" { None } else { Some(waiting) };
+        return window::navigate(app, "leave");
+    }
+
+    match node.and_then(|id| hidden_node(app, id)) {
+        Some(other) => {
+            show(app, &other, Some(route));
+            window::navigate(app, "");
+        }
+        None => window::navigate(app, route),
+    }
+}
+
+/// The node with this ID, unless the owner has already chosen to see it.
+fn hidden_node(app: &AppHandle, id: u64) -> Option<Arc<Node>> {
+    let nodes = app.state::<Nodes>();
+    if nodes.shown().id == id { None } else { nodes.find(id) }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -3,113 +3,83 @@
 //!
 //! On desktops without a tray, closing the window quits the app. The node keeps running either way.
 //!
-//! Both are computed from the node's status snapshot (its *view*). `model` decides what the tray
-//! shows, and `draw` paints the icon.
+//! Both are computed from each node's status snapshot (its *view*). `model` decides what the tray
+//! shows for one node, `nodes` combines several, and `draw` paints the icon.
 
 mod draw;
 mod model;
+mod nodes;
+mod notifiers;
 mod practice;
 mod server;
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use hearth_api::view::NodeView;
-use hearth_remote::LinkState;
 use tauri::image::Image;
-use tauri::menu::{MenuBuilder, MenuItemBuilder};
+use tauri::menu::{IsMenuItem, Menu, MenuItem, PredefinedMenuItem, Submenu};
 use tauri::tray::{MouseButton, MouseButtonState, TrayIcon, TrayIconBuilder, TrayIconEvent};
 use tauri::{AppHandle, Manager, Wry};
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
+use crate::launch::Launcher;
+use crate::nodes::local_node::Circumstances;
+use crate::nodes::{Nodes, emit_list};
 use crate::notify::{Desktop, NotificationUpdate, Notifier};
 use crate::shown_node::{ShownNode, open_own};
 use crate::{clipboard, window};
-use model::{MenuAction, MenuLine, TrayModel, model, status_for_chat};
+use model::{MenuAction, MenuLine, TrayModel, status_for_chat};
+use nodes::combined;
+use notifiers::Notifiers;
 use practice::{label_practice_notification, with_practice};
-use server::{is_link_down, with_server};
 
 const TRAY_ID: &str = "hearth";
-/// How often to refresh while no new view arrives, so that an outdated one is noticed.
-const VIEW_AGE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// The shortest time between redraws. Desktop panels drop updates that come faster.
-const MIN_REDRAW_INTERVAL: Duration = Duration::from_millis(200);
+/// How often to look at the nodes. Desktop panels drop updates that come much faster.
+const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
+/// How long to wait for the reason why the local node is silent. Without one, it's an outage.
+const REASON_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often to retry adding the tray icon. The desktop may still have been starting.
 const TRAY_RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long the menu's pause item silences notifications: one hour.
 const NOTIFICATION_PAUSE_MS: u64 = 3_600_000;
 
 /// The state behind the tray and the notifications, which lives on while the window is closed.
+#[derive(Debug, Default)]
 pub(crate) struct TrayState {
-    view: watch::Receiver<Option<Arc<NodeView>>>,
-    notifier: Mutex<Notifier>,
+    /// Until when new alerts are held back, for all nodes.
+    paused_until_ms: AtomicU64,
     /// Whether the desktop shows the tray.
     is_icon_shown: AtomicBool,
 }
 
 impl TrayState {
-    pub(crate) fn new(view: watch::Receiver<Option<Arc<NodeView>>>) -> Self {
-        Self { view, notifier: Mutex::default(), is_icon_shown: AtomicBool::new(false) }
-    }
-
     /// Whether the app can be reached without its window.
     pub(crate) fn has_tray(&self) -> bool {
         self.is_icon_shown.load(Ordering::Relaxed)
     }
 
-    fn notifier(&self) -> MutexGuard<'_, Notifier> {
-        self.notifier.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Returns the node's latest view, or `None` while the SSH link to its server is down.
-    fn current_view(&self, link: Option<&LinkState>) -> Option<Arc<NodeView>> {
-        if link.is_some_and(|link| is_link_down(&link.phase)) {
-            return None;
-        }
-        self.view.borrow().clone()
-    }
-
-    fn current_model(&self, link: Option<&LinkState>) -> TrayModel {
-        let view = self.current_view(link);
-        let model = model(view.as_deref(), node_now_ms(link), self.notifier().is_paused(now_ms()));
-        match link {
-            Some(link) => with_server(model, &link.phase),
-            None => model,
-        }
-    }
-
-    /// Copies the node's status to the clipboard, as a message for the other operators.
-    fn copy_status(&self, link: Option<&LinkState>) {
-        let text = status_for_chat(self.current_view(link).as_deref(), node_now_ms(link));
-        if !clipboard::copy(&text) {
-            tracing::warn!("cannot copy to the clipboard");
-        }
+    fn is_paused(&self) -> bool {
+        now_ms() < self.paused_until_ms.load(Ordering::Relaxed)
     }
 
     fn toggle_pause(&self) {
-        let mut notifier = self.notifier();
-        let until = if notifier.is_paused(now_ms()) {
-            0
-        } else {
-            now_ms().saturating_add(NOTIFICATION_PAUSE_MS)
-        };
-        notifier.pause_until(until);
+        let until =
+            if self.is_paused() { 0 } else { now_ms().saturating_add(NOTIFICATION_PAUSE_MS) };
+        self.paused_until_ms.store(until, Ordering::Relaxed);
     }
 }
 
-/// State of the SSH link to the server, or `None` if the node runs on this computer.
-fn server_link(app: &AppHandle) -> Option<LinkState> {
-    crate::server::in_use(app).map(|server| server.state())
+/// Copies a node's status to the clipboard, as a message for the other operators.
+fn copy_status(app: &AppHandle, id: u64) {
+    let nodes = app.state::<Nodes>();
+    let Some(node) = nodes.find(id).map(|node| nodes.observe(&node)) else { return };
+    if !clipboard::copy(&status_for_chat(node.linked_view(), node.node_ms(now_ms()))) {
+        tracing::warn!("cannot copy to the clipboard");
+    }
 }
 
-/// The current time by the clock of the node's computer, which may be a server.
-fn node_now_ms(link: Option<&LinkState>) -> u64 {
-    now_ms().saturating_add_signed(link.map_or(0, |link| link.clock_offset_ms))
-}
-
-fn now_ms() -> u64 {
+pub(crate) fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
@@ -120,7 +90,8 @@ pub(crate) fn show(app: &AppHandle) {
     if state.has_tray() {
         return;
     }
-    match build(app, &state.current_model(server_link(app).as_ref())) {
+    let model = combined(&app.state::<Nodes>().observe_all(), now_ms(), state.is_paused());
+    match build(app, &model) {
         Ok(()) => state.is_icon_shown.store(true, Ordering::Relaxed),
         Err(error) => {
             const REMEDY: &str = "on GNOME, install the extension AppIndicator";
@@ -156,82 +127,97 @@ fn icon_image(model: &TrayModel) -> Image<'static> {
     Image::new_owned(draw::draw(model.icon, model.spinner_frame), draw::SIZE, draw::SIZE)
 }
 
-fn menu(app: &AppHandle, model: &TrayModel) -> tauri::Result<tauri::menu::Menu<Wry>> {
-    let mut menu = MenuBuilder::new(app);
+fn menu(app: &AppHandle, model: &TrayModel) -> tauri::Result<Menu<Wry>> {
+    let menu = Menu::new(app)?;
     for line in &model.menu {
-        menu = match line {
-            MenuLine::Item(text, act) => {
-                // Escape ampersands, which would otherwise mark the next letter as a shortcut.
-                let text = text.replace('&', "&&");
-                menu.item(&MenuItemBuilder::with_id(act.id(), text).build(app)?)
-            }
-            MenuLine::Separator => menu.separator(),
-        };
+        menu.append(&*menu_item(app, model.node, line)?)?;
     }
-    menu.build()
+    Ok(menu)
+}
+
+/// Builds a line of the menu that acts on the node with the ID `node`.
+fn menu_item(
+    app: &AppHandle,
+    node: u64,
+    line: &MenuLine,
+) -> tauri::Result<Box<dyn IsMenuItem<Wry>>> {
+    // An ampersand would otherwise mark the next letter as a shortcut.
+    let escape = |text: &str| text.replace('&', "&&");
+    let is_enabled = true;
+    Ok(match line {
+        MenuLine::Item(text, action) => Box::new(MenuItem::with_id(
+            app,
+            action.id(node),
+            escape(text),
+            is_enabled,
+            None::<&str>,
+        )?),
+        MenuLine::Node { id, title, lines } => {
+            let submenu = Submenu::new(app, escape(title), is_enabled)?;
+            for line in lines {
+                submenu.append(&*menu_item(app, *id, line)?)?;
+            }
+            Box::new(submenu)
+        }
+        MenuLine::Separator => Box::new(PredefinedMenuItem::separator(app)?),
+    })
 }
 
 fn on_menu_click(app: &AppHandle, id: &str) {
-    let state = app.state::<TrayState>();
-    match MenuAction::from_id(id) {
-        Some(MenuAction::Open(to)) => open_own(app, &to),
+    let Some((node, action)) = MenuAction::from_id(id) else { return };
+    match action {
+        MenuAction::Open(to) => open_own(app, Some(node), &to),
         // An empty route brings up the window without navigating.
-        Some(MenuAction::Practice) => window::navigate(app, ""),
-        Some(MenuAction::Copy) => state.copy_status(server_link(app).as_ref()),
-        Some(MenuAction::Pause) => state.toggle_pause(),
-        Some(MenuAction::Restart) => open_own(app, "stop"),
-        Some(MenuAction::Quit) => app.exit(0),
-        None => {}
+        MenuAction::Practice => window::navigate(app, ""),
+        MenuAction::Copy => copy_status(app, node),
+        MenuAction::Pause => app.state::<TrayState>().toggle_pause(),
+        MenuAction::Restart => open_own(app, Some(node), "stop"),
+        MenuAction::Quit => app.exit(0),
     }
 }
 
-/// Keeps the tray and the notifications up to date until the app exits.
+/// Keeps the tray, the notifications and the page's list of nodes up to date until the app exits.
 ///
 /// `expects_node` is false if the app was launched only for the demo. While that demo runs, it's
-/// not a problem if the real node has never responded.
+/// not a problem if the local node has never responded.
 pub(crate) async fn run_update_loop(app: AppHandle, expects_node: bool) {
     let state = app.state::<TrayState>();
-    let mut view = state.view.clone();
+    let nodes = app.state::<Nodes>();
+    let launcher = app.state::<Launcher>();
     let desktop = spawn_notification_thread();
     let mut drawn: Option<TrayModel> = None;
+    let mut listed = Vec::new();
+    let mut notifiers = Notifiers::default();
     let mut practice_notifier = Notifier::default();
-    let mut has_server = false;
+    let mut circumstances = Circumstances::default();
     let mut last_attempt = Instant::now();
 
     loop {
-        tokio::select! {
-            changed = view.changed() => if changed.is_err() { return },
-            () = sleep(VIEW_AGE_CHECK_INTERVAL) => {}
+        nodes.track_new_servers();
+        let explained = nodes.explain_local_silence(&launcher, &mut circumstances, now_ms());
+        let _unexplained = timeout(REASON_TIMEOUT, explained).await;
+
+        let list = nodes.listed(now_ms());
+        if list != listed {
+            emit_list(&app, &list);
+            listed = list;
         }
 
-        let latest_view = view.borrow_and_update().clone();
+        // The owner's nodes.
         let practice =
             app.state::<ShownNode>().practice().map(|shown| shown.connection.view.borrow().clone());
-        let link = server_link(&app);
-
-        if has_server != link.is_some() {
-            has_server = link.is_some();
-            // Start afresh, or the previous node's alerts would be announced as resolved.
-            *state.notifier() = Notifier::default();
+        let mut observed = nodes.observe_all();
+        let mut model = combined(&observed, now_ms(), state.is_paused());
+        if !expects_node && practice.is_some() {
+            observed.retain(|node| node.server.is_some() || node.view.is_some());
         }
-
-        // The owner's node.
-        let mut model = state.current_model(link.as_ref());
-        let mut notifications = Vec::new();
-        if let Some(link) = &link {
-            // A new server's node is silent until the owner has enabled its service.
-            if !crate::server::track_initial_setup(&app, latest_view.is_some()) {
-                notifications =
-                    state.notifier().update_remote(now_ms(), latest_view.as_deref(), link);
-            }
-        } else if expects_node || latest_view.is_some() || practice.is_none() {
-            notifications = state.notifier().update(now_ms(), latest_view.as_deref());
-        }
+        let paused_until_ms = state.paused_until_ms.load(Ordering::Relaxed);
+        let mut notifications = notifiers.update(&observed, now_ms(), paused_until_ms);
 
         // The practice run, if there is one.
         if let Some(practice) = practice {
             model = with_practice(model, practice.as_deref(), now_ms());
-            if !state.notifier().is_paused(now_ms()) {
+            if !state.is_paused() {
                 let practice_notifications =
                     practice_notifier.update(now_ms(), practice.as_deref());
                 notifications
@@ -259,7 +245,7 @@ pub(crate) async fn run_update_loop(app: AppHandle, expects_node: bool) {
             last_attempt = Instant::now();
             on_main_thread(&app, show);
         }
-        sleep(MIN_REDRAW_INTERVAL).await;
+        sleep(UPDATE_INTERVAL).await;
     }
 }
 
@@ -285,7 +271,7 @@ fn redraw(
     if before.is_none_or(|before| before.tooltip != model.tooltip) {
         tray.set_tooltip(Some(&model.tooltip))?;
     }
-    if before.is_none_or(|before| before.menu != model.menu) {
+    if before.is_none_or(|before| (before.node, &before.menu) != (model.node, &model.menu)) {
         tray.set_menu(Some(menu(app, model)?))?;
     }
     Ok(())

@@ -1,4 +1,5 @@
 //! An invitation opened on a laptop, with the seat taken on a server whose node then turns hostile.
+//! The app lists that server beside the laptop's own node.
 //!
 //! A script replaces `ssh`, which `tests/remote` runs for real.
 
@@ -34,6 +35,10 @@ const CALL: &str = "
     const [command, request, done] = arguments;
     const rpc = (call) => window.__TAURI_INTERNALS__.invoke('rpc', call);
     rpc({ command: 'app_info', request: {} }).then(({ node }) => rpc({ command, request, node })).then(done, done);";
+/// Script that asks for the status, as the page of the node with this ID would.
+const CALL_AS: &str = "
+    const [node, done] = arguments;
+    window.__TAURI_INTERNALS__.invoke('rpc', { command: 'status', request: {}, node }).then(done, done);";
 
 /// Node without a view, which gives each command the current reply.
 fn hostile_node(folder: &Path, reply: watch::Receiver<Value>) {
@@ -102,6 +107,7 @@ impl EmptyNode {
 }
 
 // Shows: hostile-server
+// Shows: separate-nodes
 #[tokio::test(flavor = "multi_thread")]
 async fn invited_friend_takes_the_seat_on_a_server_and_trusts_it_with_neither_wallet_nor_files() {
     let Some(app) = std::env::var_os("HEARTH_APP") else { return hearth_testkit::missing(NO_APP) };
@@ -126,12 +132,14 @@ async fn invited_friend_takes_the_seat_on_a_server_and_trusts_it_with_neither_wa
     let laptop = Client::connect(Path::new(&app.setup.node), Role::Window).await;
     assert!(laptop.is_err(), "the laptop's own node has stopped");
 
+    visits_the_laptop_and_returns(&app).await;
+
     drop(server);
     app.client.execute("location.hash = '/server'", Vec::new()).await.unwrap();
     distrusts_hostile_node(&app, &server_home.join(DATA_FOLDER), &programs.join("ssh")).await;
 
-    app.press("Disconnect").await;
-    app.wait_for_text("You've connected to a server before.").await;
+    app.press("Remove maya@cupboard").await;
+    app.wait_for_text("Connect to my server").await;
 }
 
 /// Signs in to a server that has Hearth, but no running node. The laptop's empty node is running.
@@ -154,6 +162,27 @@ async fn take_seat(app: &AppSession) {
     app.fill("Your name", "Maya").await;
     app.confirm().await;
     app.press("Take this seat").await;
+    is_at(&app.client, "Connect to Ethereum").await;
+}
+
+/// Switches to the laptop's empty node, which starts again, and back to the server.
+async fn visits_the_laptop_and_returns(app: &AppSession) {
+    app.wait_for_text("Waiting for you").await;
+    let tooltip = async || app.setup.desktop().tooltip().await;
+    let names_server = async || tooltip().await.filter(|it| it.contains("maya@cupboard: "));
+    app.expect("the server in the tray", names_server).await;
+    let info = app.client.execute_async(CALL, vec![json!("app_info"), json!({})]).await;
+    let server_id = info.expect("the script runs")["node"].clone();
+
+    app.press("This computer").await;
+    app.wait_for_text("Connect to my server").await;
+    let laptop = async || Client::connect(Path::new(&app.setup.node), Role::Window).await.ok();
+    app.expect("the laptop's node", laptop).await;
+
+    let reply = app.client.execute_async(CALL_AS, vec![server_id]).await.expect("the script runs");
+    assert_eq!(reply["code"], "connection_lost", "the server's page reaches no node now");
+
+    app.press("maya@cupboard").await;
     is_at(&app.client, "Connect to Ethereum").await;
 }
 

@@ -122,7 +122,7 @@ async fn app_shows_the_node_state_and_can_crash_without_it() {
     // The tray menu opens a screen, and the dialog that stops the node.
     setup.desktop().choose("Settings").await;
     is_at(&client, "General").await;
-    setup.desktop().choose("Stop node…").await;
+    setup.desktop().choose("Stop node on this computer…").await;
     eventually("the dialog", async || client.find(Locator::Css("dialog")).await.ok().map(drop))
         .await;
 

@@ -1,5 +1,5 @@
-//! Handles the UI's commands while the app shows a node on a server. None of them reaches the node
-//! or the service on this computer.
+//! Handles the UI's commands while the app shows a node on a server. None of them reaches another
+//! server, or the node or the service on this computer.
 //!
 //! The server may be compromised. So its transactions are checked, its file names are sanitized,
 //! and a file on this computer is only read or written if the owner has chosen it in a dialog.
@@ -16,11 +16,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tauri::{AppHandle, Manager};
 
-use super::{Server, emit_connection_state};
+use super::Server;
 use crate::file_dialog::{Wanted, choose};
+use crate::launch::Launcher;
+use crate::nodes::{Node, Nodes};
 use crate::opener::reveal;
 use crate::report::CollectedReport;
-use crate::wallet::{MAX_FILE_NAME_CHARS, WalletHandle, file_name, parse};
+use crate::wallet::{MAX_FILE_NAME_CHARS, file_name, parse};
 use crate::web_page::open_page;
 
 /// The file in the app's data folder with the shared stake plans that the owner has confirmed. The
@@ -55,10 +57,12 @@ impl Ask for Server {
 }
 
 impl Server {
-    /// Handles a command from the UI. Any command that isn't listed here goes to the server's node.
+    /// Handles a command from the UI. Any command that isn't listed here goes to `node`, which
+    /// must be this server's.
     pub(crate) async fn handle_command(
         &self,
         app: &AppHandle,
+        node: &Node,
         command: &str,
         request: Value,
     ) -> Result<Value, UiError> {
@@ -78,11 +82,11 @@ impl Server {
                     self.run_task_with_remedy(Task::Log, text!("remote.logByHand")).await?;
                 return Ok(json!(request.answer(&all.lines)));
             }
-            "app_collect_report" => return self.collect_report(app).await,
+            "app_collect_report" => return self.collect_report(&node.report).await,
             "app_save_report" => {
                 // This fails unless the owner has chosen the path in a dialog.
                 self.chosen_files.chosen(&request, "path", Access::Create)?;
-                app.state::<CollectedReport>().save(&request)?;
+                node.report.save(&request)?;
             }
             "app_open_page" => open_page(&self.endpoint(), &request).await?,
             "app_choose" => return self.choose(app, request).await,
@@ -98,7 +102,7 @@ impl Server {
             "app_discard_download" => {
                 self.chosen_files.discard(&self.link.session()?, parse(request)?).await?
             }
-            _ => return self.forward_to_node(app, command, request).await,
+            _ => return self.forward_to_node(app, node, command, request).await,
         }
         Ok(Value::Null)
     }
@@ -107,6 +111,7 @@ impl Server {
     async fn forward_to_node(
         &self,
         app: &AppHandle,
+        node: &Node,
         command: &str,
         request: Value,
     ) -> Result<Value, UiError> {
@@ -116,11 +121,12 @@ impl Server {
             .map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
         let plans = PlanSource::Confirmed(folder.join(PLANS_FILE));
 
-        let reply = app.state::<WalletHandle>().forward(self, &plans, command, request).await;
+        app.state::<Nodes>().guard_local_keys(&app.state::<Launcher>(), command, &request).await?;
+        let reply = node.wallet.forward(self, &plans, command, request).await;
         if reply.as_ref().is_err_and(|error| error.code == ErrorCode::Unwritable) {
             // A download may have been interrupted. This event makes the UI look for unfinished
             // ones.
-            emit_connection_state(app);
+            self.emit_state(app);
         }
 
         let reply = reply?;
@@ -149,7 +155,7 @@ impl Server {
 
     /// Fetches a diagnostics report. The app builds the archive itself, so that it contains only
     /// the text that the owner gets to see.
-    async fn collect_report(&self, app: &AppHandle) -> Result<Value, UiError> {
+    async fn collect_report(&self, store: &CollectedReport) -> Result<Value, UiError> {
         let mut report: Report = self.link.session()?.task(Task::Report).await?;
         for ReportFile { name, .. } in &mut report.files {
             let ending = [".json", ".toml"].into_iter().find(|ending| name.ends_with(ending));
@@ -158,8 +164,7 @@ impl Server {
 
         let files =
             report.files.iter().map(|file| (file.name.clone(), file.text.clone().into_bytes()));
-        let kept = pack(files.collect())
-            .and_then(|archive| app.state::<CollectedReport>().store_archive(&archive));
+        let kept = pack(files.collect()).and_then(|archive| store.store_archive(&archive));
         kept.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         Ok(json!(report))
     }

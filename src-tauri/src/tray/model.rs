@@ -25,8 +25,18 @@ pub(crate) enum MenuAction {
 }
 
 impl MenuAction {
-    /// ID of the menu item.
-    pub(crate) fn id(&self) -> String {
+    /// ID of the menu item, in the menu of the node with this ID.
+    pub(crate) fn id(&self, node: u64) -> String {
+        format!("{node} {}", self.name())
+    }
+
+    /// Node and action of the menu item with this ID.
+    pub(crate) fn from_id(id: &str) -> Option<(u64, Self)> {
+        let (node, name) = id.split_once(' ')?;
+        Some((node.parse().ok()?, Self::from_name(name)?))
+    }
+
+    fn name(&self) -> String {
         match self {
             Self::Open(to) => format!("open {to}"),
             Self::Practice => "practice".into(),
@@ -37,15 +47,14 @@ impl MenuAction {
         }
     }
 
-    /// Action of the menu item with this ID.
-    pub(crate) fn from_id(id: &str) -> Option<Self> {
-        match id {
+    fn from_name(name: &str) -> Option<Self> {
+        match name {
             "practice" => Some(Self::Practice),
             "copy" => Some(Self::Copy),
             "pause" => Some(Self::Pause),
             "restart" => Some(Self::Restart),
             "quit" => Some(Self::Quit),
-            _ => id.strip_prefix("open ").map(|to| Self::Open(to.to_owned())),
+            _ => name.strip_prefix("open ").map(|to| Self::Open(to.to_owned())),
         }
     }
 }
@@ -55,6 +64,8 @@ impl MenuAction {
 pub(crate) enum MenuLine {
     /// Menu item.
     Item(String, MenuAction),
+    /// Submenu with the lines of one of several nodes.
+    Node { id: u64, title: String, lines: Vec<Self> },
     /// Separator between two groups.
     Separator,
 }
@@ -71,6 +82,8 @@ pub(crate) enum Icon {
 /// What the tray shows at one moment. If two values are equal, there's no need to redraw.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct TrayModel {
+    /// The ID of the node that the icon and the items outside any submenu belong to.
+    pub(crate) node: u64,
     /// Shape of the icon.
     pub(crate) icon: Icon,
     /// The frame of the "working" animation, in quarter turns.
@@ -142,7 +155,7 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> TrayM
         tooltip = format!("{tooltip}\n{}", only.earnings.headline);
     }
 
-    TrayModel { icon: Icon::Health(health.state), spinner_frame: turn, tooltip, menu }
+    TrayModel { node: 0, icon: Icon::Health(health.state), spinner_frame: turn, tooltip, menu }
 }
 
 /// The menu line for the owner's first to-do item, which the Home screen shows in its banner. It's
@@ -333,7 +346,7 @@ mod tests {
                 matches!(next, Some(MenuLine::Item(_, MenuAction::Open(to))) if to == "stop");
             assert_eq!(stops, expected, "at {now_ms}");
         }
-        assert_eq!(MenuAction::from_id(&MenuAction::Restart.id()), Some(MenuAction::Restart));
+        assert_eq!(MenuAction::from_id(&MenuAction::Restart.id(7)), Some((7, MenuAction::Restart)));
     }
 
     #[test]
@@ -353,7 +366,7 @@ mod tests {
         let model = model(Some(&view(&[2], 2)), 1_000, false);
         for line in &model.menu {
             if let MenuLine::Item(_, act) = line {
-                assert_eq!(MenuAction::from_id(&act.id()).as_ref(), Some(act));
+                assert_eq!(MenuAction::from_id(&act.id(7)), Some((7, act.clone())));
             }
         }
         let lines: Vec<_> = model

@@ -32,12 +32,12 @@ pub(super) fn with_practice(
 pub(super) fn label_practice_notification(note: NotificationUpdate) -> NotificationUpdate {
     let (key, title, text) = match note {
         NotificationUpdate::Show { key, title, body, .. } => (key, title, body),
-        NotificationUpdate::Resolved { key, title } => (key, text!("notification.resolved"), title),
+        NotificationUpdate::Resolved { key, title } => (key, title, String::new()),
     };
     NotificationUpdate::Show {
         key: format!("practice {key}"),
         title: label_as_practice(&title),
-        body: text!("demo.note", text),
+        body: text!("demo.note", text).trim_end().to_owned(),
         stays: false,
     }
 }

@@ -6,12 +6,6 @@ use hearth_text::text;
 
 use super::model::{Icon, MenuAction, MenuLine, TrayModel};
 
-/// Whether the SSH link is down, so that no status can arrive from the node. A late ping
-/// ([`Phase::Silent`]) doesn't count, because a large transfer can delay it.
-pub(super) fn is_link_down(phase: &Phase) -> bool {
-    !matches!(phase, Phase::Connected | Phase::Silent)
-}
-
 /// If the node's health is unknown because of the connection to its server, shows the state of that
 /// connection instead.
 pub(super) fn with_server(mut model: TrayModel, phase: &Phase) -> TrayModel {
@@ -90,12 +84,9 @@ mod tests {
     }
 
     #[test]
-    fn last_view_outlives_a_late_ping_but_not_a_failed_link() {
+    fn last_view_outlives_a_late_ping() {
         let healthy =
             TrayModel { icon: Icon::Health(HealthState::Healthy), ..model(None, 0, false) };
         assert_eq!(with_server(healthy.clone(), &Phase::Silent), healthy);
-
-        assert!(!is_link_down(&Phase::Silent));
-        assert!(is_link_down(&failed(ProblemKind::Unreachable)));
     }
 }

@@ -5,7 +5,7 @@
 import type { Commands, RehearsalCommand, RehearsalState, Transaction, UiError, ViewEvent, WalletResult } from "$api";
 
 import type { NodesShell } from "./nodes";
-import type { ServerShell } from "./server";
+import type { ServerLink, ServerShell } from "./server";
 import type { SharedStakeShell } from "./shared-stake";
 
 export type CommandName = keyof Commands;
@@ -33,6 +33,8 @@ export type AppInfo = {
   version: string;
   /** Command that downloads and installs this version on a server; `null` if the build names no repository. */
   server_install_command: string | null;
+  /** Web page that explains how to install this version on a server; `null` if the build names no repository. */
+  server_manual: string | null;
   /** Path of the node's log, if known. */
   log: string | null;
   /** The practice run that the app is showing instead of the real node, if any. */
@@ -69,6 +71,8 @@ export type SeatCommand = { link: string; command: string };
 export interface AppShell {
   readonly nodes: NodesShell;
   readonly server: ServerShell;
+  /** The first sign-in to one more server. */
+  readonly newServer: ServerLink;
   readonly shared: SharedStakeShell;
   info(): Promise<AppInfo>;
   startNode(): Promise<void>;

@@ -3,18 +3,21 @@
 /**
  * How a node is doing, as judged by the desktop app.
  *
- * - `unused`: it has nothing to run, or it's the node on this computer and has been left stopped for a server.
+ * - `unused`: it has nothing to run.
+ * - `stopped`: it's the node on this computer, was stopped on purpose, and its keys may have moved to a server.
  * - `setup`: it, or its first cluster, is still being set up.
  * - `down`: its computer can be reached, but the node doesn't respond.
  */
 export type NodeState =
   | "unused"
+  | "stopped"
   | "healthy"
   | "setup"
   | "working"
   | "connecting"
   | "degraded"
   | "needs_you"
+  | "unknown"
   | "signed_out"
   | "unreachable"
   | "down"

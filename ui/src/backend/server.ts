@@ -36,16 +36,18 @@ export type ServerOrder =
 /** A file that the node has written on the server, but that hasn't been downloaded to this computer yet. */
 export type Download = { kind: "backup" | "invitation" | "definition" | "operator_key" | "ceremony_files"; id: number };
 
-/**
- * The desktop app's connection to a server. Methods that save a file return its path, or `null` if the user chose none.
- */
-export interface ServerShell {
+/** The desktop app's SSH connection to a server. */
+export interface ServerLink {
   /**
-   * Reports the current phase and every change, until the returned function is called. The phase is `null` if there is
-   * no server.
+   * Reports the current phase and every change, until the returned function is called. Nothing is reported if there is
+   * no server. `destination` is the server's name.
    */
-  follow(onPhase: (phase: Phase | null, serverMessage?: string) => void): () => void;
+  follow(onPhase: (phase: Phase, serverMessage?: string, destination?: string) => void): () => void;
   order(order: ServerOrder): Promise<unknown>;
+}
+
+/** The server of this page's node. Methods that save a file return its path, or `null` if the user chose none. */
+export interface ServerShell extends ServerLink {
   /** Minutes by which the server's local time is ahead of UTC. */
   zone(): Promise<number>;
   /** Downloads a file whose path the node has reported. A folder arrives as a zip file. */

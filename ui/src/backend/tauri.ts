@@ -27,7 +27,7 @@ import type {
 import { Failure } from "./backend";
 import { asUiError } from "./errors";
 import type { ListedNode, NodesShell } from "./nodes";
-import type { Download, Phase, ServerOrder, ServerShell } from "./server";
+import type { Download, Phase, ServerLink, ServerOrder, ServerShell } from "./server";
 import type { AppPlan, PlanConfirmation, SharedStakeShell } from "./shared-stake";
 
 /** Commands that the app handles itself. */
@@ -60,6 +60,7 @@ type AppCommands = {
   app_nodes: { request: Record<symbol, never>; reply: unknown };
   app_show_node: { request: { id: number; to: string | null }; reply: unknown };
   app_server: { request: ServerOrder | { action: "show" }; reply: unknown };
+  app_new_server: { request: ServerOrder | { action: "show" }; reply: unknown };
   app_save_copy: { request: { path: string; folder: boolean }; reply: string | null };
   app_server_zone: { request: Record<symbol, never>; reply: number };
   app_unfinished_downloads: { request: Record<symbol, never>; reply: Download[] };
@@ -102,24 +103,34 @@ let clockOffsetMs = 0;
 /** The clock of the computer that runs the node, which the timestamps in the node's status view refer to. */
 export const nodeClock: Clock = { ...systemClock, now: () => systemClock.now() + clockOffsetMs };
 
-const server: ServerShell = {
-  follow(onPhase) {
-    const listening = info().then(({ server: name }) =>
-      listen<{ phase: Phase; server_message: string; clock_offset_ms: number } | null>("server", ({ payload }) => {
-        if (name !== null) clockOffsetMs = payload?.clock_offset_ms ?? 0;
-        onPhase(payload?.phase ?? null, payload?.server_message);
-      }),
-    );
+type LinkEvent = { phase: Phase; server_message: string; clock_offset_ms: number; destination: string };
 
-    // Request the current phase only once the listener is registered.
-    void listening.then(() => app("app_server", { action: "show" }));
-    return () => {
-      void listening.then((stop) => {
-        stop();
-      });
-    };
-  },
-  order: (order) => app("app_server", order),
+/** The connection to this page's own server, or to the one that the user is adding. */
+function serverLink(command: "app_server" | "app_new_server"): ServerLink {
+  const isOwn = command === "app_server";
+  return {
+    follow(onPhase) {
+      const listening = info().then(({ node }) =>
+        listen<LinkEvent>(isOwn ? `server/${node}` : "new-server", ({ payload }) => {
+          if (isOwn) clockOffsetMs = payload.clock_offset_ms;
+          onPhase(payload.phase, payload.server_message, payload.destination);
+        }),
+      );
+
+      // Request the current phase only once the listener is registered.
+      void listening.then(() => app(command, { action: "show" }));
+      return () => {
+        void listening.then((stop) => {
+          stop();
+        });
+      };
+    },
+    order: (order) => app(command, order),
+  };
+}
+
+const server: ServerShell = {
+  ...serverLink("app_server"),
   zone: () => app("app_server_zone"),
   saveCopy: (path, folder) => app("app_save_copy", { path, folder }),
   unfinished: () => app("app_unfinished_downloads"),
@@ -158,6 +169,7 @@ export class TauriBackend implements Backend {
     info,
     nodes,
     server,
+    newServer: serverLink("app_new_server"),
     shared,
     startNode: async () => {
       await app("app_start_node");

@@ -12,16 +12,27 @@
   let {
     title,
     side = false,
+    context,
     onclose,
     children,
   }: {
     title: string;
     /** Whether to show the dialog as a full-height drawer at the right edge. */
     side?: boolean;
+    /**
+     * A line above the title. If the user has several nodes, it names this page's node by default. Pass `null` if the
+     * title already does.
+     */
+    context?: string | null;
     onclose: () => void;
     children: Snippet;
   } = $props();
-  const { practice } = useApp();
+  const { nodes, practice } = useApp();
+  const contextId = $props.id();
+  const contextLine = $derived.by(() => {
+    if (context !== undefined) return context;
+    return nodes.areSeveral ? t("nodes.on", { name: nodes.shownName }) : null;
+  });
 
   const openAsModal: Attachment<HTMLDialogElement> = (dialog) => {
     const previousFocus = document.activeElement;
@@ -41,6 +52,7 @@
   {@attach openAsModal}
   class:side
   aria-label={title}
+  aria-describedby={contextLine === null ? undefined : contextId}
   oncancel={(event) => {
     event.preventDefault();
     onclose();
@@ -52,6 +64,7 @@
   }}
 >
   {#if practice !== null}<p class="practice small">{t("demo.dialog")}</p>{/if}
+  {#if contextLine !== null}<p id={contextId} class="context small">{contextLine}</p>{/if}
   <div class="sheet">
     <header>
       <TitleRegion {title}>{#snippet children(id)}<h2 {id}>{title}</h2>{/snippet}</TitleRegion>
@@ -94,6 +107,18 @@
   }
   .sheet {
     padding: var(--space-5);
+  }
+  /* The line takes the place of the padding, so that the dialog gets no taller. */
+  .context {
+    max-width: none;
+    padding: 0 var(--space-5);
+    background: var(--surface-2);
+    font-weight: 600;
+    line-height: 1.25rem;
+    overflow-wrap: anywhere;
+  }
+  .context + .sheet {
+    padding-top: var(--space-1);
   }
   header {
     display: flex;

@@ -17,7 +17,7 @@ export type Route =
   | { name: "about" }
   | { name: "logs"; slot: string | null }
   | { name: "report" }
-  | { name: "server" }
+  | { name: "server"; adds?: true }
   | { name: "glossary" }
   | { name: "key-shares" }
   | ValidatorsRoute
@@ -217,7 +217,6 @@ export function parseRoute(hash: string): Route {
       return { name: "start", question: START_QUESTIONS.find((known) => known === second) ?? "what" };
     case "about":
     case "report":
-    case "server":
     case "glossary":
     case "key-shares":
     case "plan":
@@ -230,6 +229,10 @@ export function parseRoute(hash: string): Route {
     case "register":
     case "ssv-operator":
       if (second === undefined) return { name: first };
+      break;
+    case "server":
+      if (second === undefined) return { name: first };
+      if (second === "add") return { name: first, adds: true };
       break;
     case "join":
       if (second === undefined) return { name: "join", link: null };
@@ -346,6 +349,8 @@ export function href(route: Route): string {
       return route.page === null ? "#/ssv" : `#/ssv/${route.page}`;
     case "join":
       return route.link === null ? "#/join" : `#/join/${route.link.slice(INVITATION.length)}`;
+    case "server":
+      return route.adds ? "#/server/add" : "#/server";
     case "not-found":
       return `#/${route.path.replace(/^\//, "")}`;
     default:

@@ -18,7 +18,8 @@ import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
 import { SavedBackups } from "./saved-backups.svelte";
 import { ServerModel } from "./server.svelte";
-import { practiceStorage, type PageStorage } from "./storage";
+import { ServerLogin } from "./server-login.svelte";
+import { practiceStorage, serverStorage, type PageStorage } from "./storage";
 import { Toasts } from "./toasts.svelte";
 import { Validators } from "./validators.svelte";
 import { verdictOn, type Verdict } from "./verdict";
@@ -32,6 +33,8 @@ export class App {
   readonly nodes: Nodes;
   readonly router: Router;
   readonly server: ServerModel;
+  /** The first sign-in to one more server. */
+  readonly newServer: ServerLogin;
   /** The user's choice of where the node runs: on this computer or on a server. */
   readonly place: NodePlace;
   readonly preferences: Preferences;
@@ -54,7 +57,7 @@ export class App {
   readonly waitingForDuty = new SvelteSet<string>();
   /** The simulated wallet and operators of a practice run. */
   readonly rehearsal: Rehearsal;
-  /** Where form drafts and preferences are stored. In a practice run, this is only in memory. */
+  /** Where this node's form drafts are stored. In a practice run, this is only in memory. */
   readonly storage: PageStorage;
   /**
    * The invitation that the user has pasted. Anyone who has it can take the seat, so it isn't persisted, except by
@@ -91,11 +94,13 @@ export class App {
     serverName: string | null,
   ) {
     this.server = new ServerModel(practice === null ? (backend.app?.server ?? null) : null, serverName);
-    this.storage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
+    this.newServer = new ServerLogin(practice === null ? (backend.app?.newServer ?? null) : null);
+    const commonStorage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
+    this.storage = serverName === null ? commonStorage : serverStorage(commonStorage, serverName);
     this.node = new NodeModel(backend, clock, () => this.server.isAway);
     this.nodes = new Nodes(this, practice === null ? (backend.app?.nodes ?? null) : null);
     this.router = new Router(window);
-    this.preferences = new Preferences(this.storage);
+    this.preferences = new Preferences(commonStorage);
     this.toasts = new Toasts(clock);
     this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
@@ -106,7 +111,6 @@ export class App {
     this.custody = new Custody(backend);
     this.savedBackups = new SavedBackups(this.storage);
     this.place = new NodePlace(this, practice === null ? window.sessionStorage : this.storage);
-    void this.place.restoreLocalNode();
   }
 
   /**
@@ -149,6 +153,7 @@ export class App {
           ]),
       this.nodes.follow(),
       this.server.follow(),
+      this.newServer.follow(),
       this.node.follow(),
       this.router.follow(),
     ];

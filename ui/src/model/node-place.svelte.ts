@@ -1,5 +1,6 @@
 // The setup asks where the node should run: on this computer or on a server. This file tracks the answer, and the first
-// connection to a server. Switching between nodes reloads the page, so the state is kept in session storage.
+// connection to a server. That connection begins on one node's page and ends on the new server's, so the state is kept
+// in session storage, along with the names of those two nodes.
 
 import type { NodeView } from "$api";
 
@@ -10,36 +11,44 @@ import type { PageStorage } from "./storage";
 /** The session storage key of the `State`. */
 export const PLACE = "hearth.place";
 /**
- * This key is set while a first connection is unfinished. It's in persistent storage, because people close the app
- * while they prepare their server.
+ * This key is set in a server's own storage while the first connection to it is unfinished. That storage is persistent,
+ * because people close the app while they prepare their server.
  */
 export const SETS_UP_SERVER = "hearth.place.setsUpServer";
 
 const INVITATION_LINK = /hearth:\/\/join\/\d+\/[\w-]+/;
 
-/**
- * `local` means that the user chose this computer, and `connecting` that they chose a server. `backed_out` means that
- * they gave up on the first connection.
- *
- * `returnTo` is the URL to open after the connection page, and may contain an invitation. `localNodeWasEmpty` is true
- * if the local node had nothing to run when the app connected, so that it's safe to start again.
- */
-type State =
-  | { kind: "unanswered" | "local" }
-  | { kind: "connecting" | "backed_out"; returnTo: string | null; localNodeWasEmpty: boolean };
+/** A first connection. `backed_out` means that the user gave it up after signing in. */
+type Connection = {
+  kind: "connecting" | "backed_out";
+  /** The server on whose page it began, or `null` for this computer. */
+  from: string | null;
+  /** The new server, once the user has named it. */
+  to: string | null;
+  /** The URL to open on the new server. It may contain an invitation. */
+  returnTo: string | null;
+  /** The URL to open on the node where it began, if the user goes back. */
+  backTo: string | null;
+};
+
+/** `local` means that the user chose this computer. */
+type State = { kind: "unanswered" | "local" } | Connection;
 
 /** The user's choice of where the node runs. */
 export class NodePlace {
   #state = $state.raw<State>({ kind: "unanswered" });
+  /** Whether the app has signed in to this page's server, but the user hasn't continued with its node yet. */
+  isFirstConnection = $state(false);
 
   constructor(
     private readonly app: App,
     private readonly session: PageStorage,
   ) {
-    this.#state = parseState(session.getItem(PLACE));
+    const { server, storage } = app;
+    this.#state = stateFor(server.name, session.getItem(PLACE));
 
-    const isUnfinished = app.server.isUsed && app.storage.getItem(SETS_UP_SERVER) !== null;
-    if (isUnfinished && this.#state.kind !== "connecting") this.#enterConnecting(null);
+    if (this.#ownConnection !== null) storage.setItem(SETS_UP_SERVER, "true");
+    this.isFirstConnection = server.isUsed && storage.getItem(SETS_UP_SERVER) !== null;
   }
 
   /** Whether nothing ties the node to this computer yet. */
@@ -53,9 +62,10 @@ export class NodePlace {
     return this.canChoose && this.#state.kind !== "local";
   }
 
-  /** Whether the app has signed in to a server, but the user hasn't continued with its node yet. */
-  get isFirstConnection(): boolean {
-    return this.app.server.isUsed && "returnTo" in this.#state;
+  /** Whether the connection page is about one more server, rather than about this page's own. */
+  get addsServer(): boolean {
+    const { router, server } = this.app;
+    return router.route.name === "server" && (router.route.adds === true || !server.isUsed);
   }
 
   /** Whether the connection page is shown instead of Home and the setup screens. */
@@ -64,11 +74,18 @@ export class NodePlace {
   }
 
   get returnsToInvitation(): boolean {
-    return parseRoute(this.#returnTo ?? "").name === "join";
+    return parseRoute(this.#connection?.returnTo ?? "").name === "join";
   }
 
-  get #returnTo(): string | null {
-    return "returnTo" in this.#state ? this.#state.returnTo : null;
+  get #connection(): Connection | null {
+    return "from" in this.#state ? this.#state : null;
+  }
+
+  /** The connection that has led to this page's server. */
+  get #ownConnection(): Connection | null {
+    const { name } = this.app.server;
+    const connection = this.#connection;
+    return name !== null && connection?.to === name ? connection : null;
   }
 
   chooseThisComputer(): void {
@@ -79,9 +96,11 @@ export class NodePlace {
     this.#setState({ kind: "unanswered" });
   }
 
-  chooseServer(returnTo: Route): void {
-    this.#enterConnecting(href(returnTo));
-    this.app.router.go({ name: "server" });
+  /** Opens the connection page for one more server. `returnTo` opens there afterward, and `backTo` here on "Back". */
+  chooseServer(returnTo: Route, backTo: Route = returnTo): void {
+    const { router, server } = this.app;
+    this.#setState({ kind: "connecting", from: server.name, to: null, returnTo: href(returnTo), backTo: href(backTo) });
+    router.go({ name: "server", adds: true });
   }
 
   /** Drops an invitation that was kept for a connection which the user has abandoned. */
@@ -91,54 +110,65 @@ export class NodePlace {
 
   /** Shows the connection page in place of a screen that needs the server's node. */
   resumeConnection(): void {
-    const { router } = this.app;
+    const { router, server } = this.app;
     const state = this.#state;
-    if (router.route.name !== "home" && "returnTo" in state) this.#setState({ ...state, returnTo: href(router.route) });
+    if (state.kind === "backed_out") {
+      this.#setState({ ...state, kind: "connecting", to: null });
+      router.replace({ name: "server", adds: true });
+      return;
+    }
+
+    // Home and the next step are where a node opens by default, so they don't replace a screen that the user asked for.
+    const returnTo = href(router.route);
+    if (returnTo !== "#/" && returnTo !== "#/setup/next") {
+      const connection = this.#ownConnection ?? { from: null, to: server.name, backTo: null };
+      this.#setState({ ...connection, kind: "connecting", returnTo });
+    }
     router.replace({ name: "server" });
   }
 
-  /** Signs in. If that works, the app stops the empty node of this computer and reloads the page. */
+  /** Signs in to a new server. If that works, the app reloads the page for that server's node. */
   async connect(destination: string): Promise<void> {
-    const { invitation, node, server, storage } = this.app;
+    const { invitation, newServer, nodes, server } = this.app;
     // The user may have pasted an invitation and then come here without answering the question of where the node runs.
     // In that case too, return to the invitation afterwards.
-    const link = INVITATION_LINK.exec(invitation)?.[0];
-    const returnTo = this.#returnTo ?? (link === undefined ? null : href({ name: "join", link }));
+    const link = server.isUsed ? undefined : INVITATION_LINK.exec(invitation)?.[0];
+    const pasted = link === undefined ? null : href({ name: "join", link });
+    const begun = this.#ownConnection === null ? this.#connection : null;
+    const { returnTo, backTo } = begun?.returnTo ? begun : { returnTo: pasted, backTo: pasted };
 
-    this.#setState({ kind: "connecting", returnTo, localNodeWasEmpty: this.canChoose && node.connected });
-    storage.setItem(SETS_UP_SERVER, "true");
-    await server.order({ action: "connect", destination });
+    const saved = nodes.servers.find(({ name }) => name === destination);
+    if (saved !== undefined) {
+      this.askAgain();
+      await nodes.show(saved.id, returnTo === null ? undefined : parseRoute(returnTo));
+      return;
+    }
+
+    this.#setState({ kind: "connecting", from: server.name, to: destination, returnTo, backTo });
+    await newServer.order({ action: "connect", destination });
   }
 
-  /** Leaves the connection page for the screen that led to it. */
-  finish(): void {
-    const returnTo = parseRoute(this.#returnTo ?? "");
+  /** Leaves the connection page without a new server, for the screen that led to it. */
+  cancel(): void {
+    const backTo = parseRoute(this.#connection?.backTo ?? "");
     this.askAgain();
+    this.app.router.go(backTo);
+  }
+
+  /** Ends the first connection, and opens the screen that was meant for this server. */
+  finish(): void {
+    const returnTo = parseRoute(this.#ownConnection?.returnTo ?? "");
+    if (this.#ownConnection !== null) this.askAgain();
+    this.isFirstConnection = false;
     this.app.storage.removeItem(SETS_UP_SERVER);
     this.app.router.go(returnTo);
   }
 
-  /** Gives up a first connection. The app then reloads the page, which calls `restoreLocalNode`. */
+  /** Gives up a first connection. The app removes the server, and reloads the page for the node that it showed before. */
   async backOut(): Promise<void> {
-    if (this.#state.kind === "connecting") this.#setState({ ...this.#state, kind: "backed_out" });
+    const connection = this.#ownConnection;
+    if (connection !== null) this.session.setItem(PLACE, JSON.stringify({ ...connection, kind: "backed_out" }));
     await this.app.server.order({ action: "leave" });
-  }
-
-  /**
-   * After the user has backed out, restarts the local node that the first connection stopped. This only happens if the
-   * node was empty, because otherwise its key shares might now be running somewhere else.
-   */
-  async restoreLocalNode(): Promise<void> {
-    const state = this.#state;
-    if (state.kind !== "backed_out" || !state.localNodeWasEmpty || this.app.server.isUsed) return;
-
-    this.#setState({ ...state, localNodeWasEmpty: false });
-    // If the start fails, the window shows the stopped node with a button to start it.
-    await this.app.backend.app?.startNode().catch(() => null);
-  }
-
-  #enterConnecting(returnTo: string | null): void {
-    this.#setState({ kind: "connecting", returnTo, localNodeWasEmpty: false });
   }
 
   #setState(state: State): void {
@@ -147,9 +177,18 @@ export class NodePlace {
   }
 }
 
-/** The text needs no validation, because session storage only holds what this run of the app has written. */
-function parseState(stored: string | null): State {
-  return stored === null ? { kind: "unanswered" } : (JSON.parse(stored) as State);
+/**
+ * The stored state, as far as it concerns the page of this server (`null` for this computer). An invitation that was
+ * meant for one server must never open on another.
+ *
+ * The text needs no validation, because session storage only holds what this run of the app has written.
+ */
+function stateFor(server: string | null, stored: string | null): State {
+  const state: State = stored === null ? { kind: "unanswered" } : (JSON.parse(stored) as State);
+  if (!("from" in state)) return state;
+
+  const isOnNewServer = state.kind === "connecting" && state.to !== null;
+  return server === (isOnNewServer ? state.to : state.from) ? state : { kind: "unanswered" };
 }
 
 /** Whether the node has nothing to run. `left_out` lists the clusters that it has, but couldn't start. */

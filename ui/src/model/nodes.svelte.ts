@@ -16,6 +16,20 @@ export class Nodes {
     private readonly shell: NodesShell | null,
   ) {}
 
+  get servers(): NodeEntry[] {
+    return this.list.filter(({ kind }) => kind === "server");
+  }
+
+  /** The name of this page's node, as it's used within a sentence. */
+  get shownName(): string {
+    return this.app.server.name ?? t("computer.local");
+  }
+
+  /** Whether the user has more than one node, so that the app lists them, and says which one an action affects. */
+  get areSeveral(): boolean {
+    return this.app.server.isUsed || this.list.length > 1;
+  }
+
   follow(): () => void {
     const stop = this.shell?.follow((list) => (this.list = list.map(toEntry)));
     return () => stop?.();
@@ -26,10 +40,14 @@ export class Nodes {
    * Switching reloads the page, so all of its state is lost.
    */
   async show(id: number, route?: Route): Promise<void> {
-    if (this.list.some((entry) => entry.id === id && entry.isShown)) {
-      this.app.router.go(route ?? { name: "home" });
+    const entry = this.list.find((listed) => listed.id === id);
+    // Opening an empty local node for a purpose answers the question of where the node runs.
+    if (entry?.kind === "local" && route !== undefined) this.app.place.chooseThisComputer();
+    if (entry?.isShown === true) {
+      this.app.router.go(route ?? (entry.state === "setup" ? { name: "setup", step: "next" } : { name: "home" }));
       return;
     }
+
     try {
       await this.shell?.show(id, route === undefined ? null : href(route).slice(1));
     } catch (thrown) {
@@ -39,8 +57,14 @@ export class Nodes {
 
   /** Opens the connection page for one more server. Once its node is running, `route` opens there. */
   addServer(route: Route = { name: "home" }): void {
-    this.app.place.chooseServer(route);
+    this.app.place.chooseServer(route, this.app.router.route);
   }
+}
+
+/** A node's state in a few words. */
+export function stateWords({ state, isWaiting }: NodeEntry): string {
+  const isCalm = state === "setup" || state === "healthy" || state === "working";
+  return isWaiting && isCalm ? t("nodes.waiting") : t(`nodes.state.${state}`);
 }
 
 function toEntry(node: ListedNode): NodeEntry {

@@ -28,14 +28,17 @@
   }
 </script>
 
-<Dialog title={t("restart.title")} onclose={close}>
+<Dialog
+  title={app.practice === null ? t("restart.titleOn", { name: app.nodes.shownName }) : t("restart.title")}
+  context={null}
+  onclose={close}
+>
   <div class="stack gap-4">
     <ErrorCard error={restart.error} />
     {#if reply === null}
       {#if restart.error === null}<Skeleton />{/if}
     {:else}
       <p role="status" class="lead">{reply.sentence}</p>
-      {#if !reply.waiting && app.node.restart !== null}<p>{app.node.restart}</p>{/if}
       <p>{t("restart.inTurn")}</p>
       <div class="buttons">
         {#if reply.waiting}

@@ -23,6 +23,7 @@
   import Frame from "../screens/setup/Frame.svelte";
   import { shownStep } from "../screens/setup/path";
   import Header from "./Header.svelte";
+  import NodeList from "./NodeList.svelte";
   import NotConnected from "./NotConnected.svelte";
   import PageTabs from "./PageTabs.svelte";
   import Palette from "./Palette.svelte";
@@ -149,14 +150,22 @@
   {t("skip")}
 </a>
 <div class="shell">
-  {#if setup !== null && step !== null}<SetupSidebar {setup} current={step} />{:else if node.hasClusters}<Sidebar
-    />{/if}
+  <div class="side">
+    {#if setup !== null && step !== null}<SetupSidebar {setup} current={step} />{:else if node.hasClusters}<Sidebar
+      />{/if}
+    {#if app.nodes.areSeveral}<NodeList />{/if}
+  </div>
   <div class="page">
     <div>
       {#if app.practice !== null}<PracticeBar />{/if}
       <Header />
     </div>
-    <main class:indented={framed && !hasSteps && !node.hasClusters} bind:this={main} id="main" tabindex="-1">
+    <main
+      class:indented={framed && !hasSteps && !node.hasClusters && !app.nodes.areSeveral}
+      bind:this={main}
+      id="main"
+      tabindex="-1"
+    >
       <ServerNotices />
       {#if isNodeUnreachable && !app.server.isAway && router.route.name !== "server"}<NotConnected />{/if}
       <PageTabs />
@@ -206,6 +215,14 @@
     height: 100vh;
     overflow: hidden;
   }
+  .side {
+    display: flex;
+    flex-direction: column;
+    min-height: 0;
+  }
+  .side > :global(:first-child) {
+    flex: 1;
+  }
   .page {
     display: grid;
     grid-column: 2;
@@ -244,6 +261,11 @@
       height: auto;
       min-height: 100vh;
       overflow: visible;
+    }
+    .side {
+      position: sticky;
+      top: 0;
+      height: 100vh;
     }
   }
 </style>

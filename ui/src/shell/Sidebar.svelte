@@ -114,14 +114,6 @@
       white-space: nowrap;
     }
   }
-  /* In a short window, the whole page scrolls (see Shell.svelte). Keep the menu in view, with its own scrolling. */
-  @media (max-height: 420px) {
-    nav {
-      position: sticky;
-      top: 0;
-      height: 100vh;
-    }
-  }
   @media (forced-colors: active) {
     a[aria-current] {
       outline: 2px solid Highlight;

@@ -27,7 +27,11 @@
   }
 </script>
 
-<Dialog title={t("stop.title")} onclose={close}>
+<Dialog
+  title={app.practice === null ? t("stop.titleOn", { name: app.nodes.shownName }) : t("stop.title")}
+  context={null}
+  onclose={close}
+>
   <div class="stack gap-4">
     {#if stop.error !== null}
       <ErrorCard error={stop.error} onretry={() => void stop.ask({ confirmed: false })} />

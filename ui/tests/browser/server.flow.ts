@@ -17,12 +17,12 @@ async function enterPassword(page: Page, password: string): Promise<void> {
 }
 
 /** Signs in to a new server, which lacks Hearth. */
-async function signIn(page: Page): Promise<void> {
-  await serverField(page).fill("sam@cupboard");
+async function signIn(page: Page, name = "sam@cupboard"): Promise<void> {
+  await serverField(page).fill(name);
   await page.keyboard.press("Enter");
   await press(page, "Yes, connect");
   await enterPassword(page, "secret");
-  await page.getByText("Signed in to sam@cupboard").waitFor();
+  await page.getByText(`Signed in to ${name}`).waitFor();
 }
 
 /** Goes from the question of where the node runs to a server whose service is still off. */
@@ -155,6 +155,112 @@ describe("the server as a step of the setup", () => {
       await signIn(page);
       await page.getByText("/releases/download/").waitFor();
       expect(await page.innerText("main")).not.toContain("scp");
+      expect(await page.getByRole("link", { name: "Install on another distribution" }).getAttribute("href")).toBe(
+        "https://git.example/a/hearth/blob/v0.1.0/docs/servers.md#install",
+      );
+    }));
+});
+
+describe("an owner with several nodes", () => {
+  const nodeList = (page: Page): Locator => page.getByRole("navigation", { name: "Your nodes" });
+
+  async function switchTo(page: Page, name: string): Promise<void> {
+    await nodeList(page).getByRole("button", { name }).press("Enter");
+    await nodeList(page).locator("[aria-current]", { hasText: name }).waitFor();
+  }
+
+  /** Fills in the connection page for a server whose service is still off. */
+  async function addShed(page: Page): Promise<void> {
+    await isAt(page, "Add a server");
+    await signIn(page, "sam@shed");
+    await press(page, "Check again");
+    await page.getByRole("dialog").getByText("Signing in to sam@shed").waitFor();
+    await enterPassword(page, "secret");
+    await page.getByText("systemctl enable --now").waitFor();
+  }
+
+  test("sees each node's state, and which node an action affects", () =>
+    within({ scenario: "nodes:calm" }, async ({ page }) => {
+      const rows = await nodeList(page).getByRole("listitem").allInnerTexts();
+      expect(rows.map((row) => row.replace(/\s+/g, " ").trim())).toEqual([
+        "This computer OK",
+        "sam@cupboard No cluster",
+        "sam@attic Waiting for you",
+        "sam@office Unreachable",
+      ]);
+
+      await switchTo(page, "sam@cupboard");
+      await page.evaluate(() => (location.hash = "#/settings/node/running"));
+      await press(page, "Restart…");
+      const restart = page.getByRole("dialog", { name: "Restart the node on sam@cupboard" });
+      await restart.getByRole("status").first().waitFor();
+      const sentence = await restart.getByRole("status").first().innerText();
+      expect((await restart.innerText()).split(sentence).length - 1, "it's said once").toBe(1);
+
+      await restart.getByRole("button", { name: "Stop node…" }).click();
+      await page.getByRole("dialog", { name: "Stop the node on sam@cupboard" }).waitFor();
+    }));
+
+  test("switches within the setup, and lands on the other node's next step", () =>
+    within({ scenario: "nodes:agreeing", at: "/forming" }, async ({ page }) => {
+      await switchTo(page, "sam@attic");
+      await page.waitForURL(/#\/(forming|setup\/(clients|boot|phone))$/);
+    }));
+
+  // Shows: separate-nodes
+  test("finds a draft only on the node where it was typed", () =>
+    within({ scenario: "nodes:new" }, async ({ page }) => {
+      const typedOn = async (name: string): Promise<string> => {
+        await switchTo(page, name);
+        await nodeList(page).getByRole("button", { name: "Add a server" }).click();
+        return serverField(page).inputValue();
+      };
+      expect(await typedOn("sam@cupboard")).toBe("");
+      await serverField(page).fill("half-typed");
+
+      expect(await typedOn("sam@attic")).toBe("");
+      expect(await typedOn("This computer")).toBe("");
+      expect(await typedOn("sam@cupboard")).toBe("half-typed");
+    }));
+
+  // Shows: separate-nodes
+  test("gets an invitation only on the server that it was meant for", () =>
+    within({ scenario: "nodes:new", at: "/join/1/friends" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("button", { name: /^On sam@cupboard/ }).waitFor();
+      expect(await page.locator("main button.first").count(), "no server is preselected").toBe(0);
+      await press(page, /^On another server/);
+      await addShed(page);
+
+      await switchTo(page, "sam@cupboard");
+      await page.getByRole("button", { name: "Start", exact: true }).waitFor();
+      expect(page.url()).not.toContain("friends");
+
+      await switchTo(page, "sam@shed");
+      await startService(window);
+      await isAt(page, INVITED);
+      await page.getByText("Your node runs on sam@shed.").waitFor();
+    }));
+
+  test("adds a server from another server's page, and goes back to where that began", () =>
+    within({ scenario: "nodes:calm" }, async ({ page }) => {
+      await switchTo(page, "sam@cupboard");
+      await page.evaluate(() => (location.hash = "#/alerts"));
+      await page.locator("main h1", { hasText: /alert|health/i }).waitFor();
+      await nodeList(page).getByRole("button", { name: "Add a server" }).click();
+      await addShed(page);
+
+      await press(page, "Back");
+      await isAt(page, "Add a server");
+      await press(page, "Back");
+      await page.waitForURL(/#\/alerts$/);
+      expect(await nodeList(page).locator("[aria-current]").innerText()).toContain("sam@cupboard");
+      expect(await nodeList(page).innerText()).not.toContain("sam@shed");
+    }));
+
+  test("is warned about the nodes in use before restoring a backup", () =>
+    within({ scenario: "nodes:empty", at: "/bring-back" }, async ({ page }) => {
+      await page.getByText("another of your nodes (sam@attic, sam@office), stop that node first").waitFor();
     }));
 });
 
@@ -199,6 +305,7 @@ describe("an owner with a server", () => {
       expect(await groupsIn("dialog")).toEqual(ofFriend);
       expect(await page.locator("dialog").evaluate((it) => it.scrollHeight - it.clientHeight), "it fits").toBe(0);
 
+      await page.getByRole("dialog").getByText("On sam@cupboard", { exact: true }).waitFor();
       await press(page, "Sign in the browser");
       await page.getByText("Decoded by the app").waitFor();
       expect(await groupsIn("dialog")).toEqual(ofFriend);

@@ -115,7 +115,7 @@ test("every screen of the browser tests has its own name and a known scenario", 
   const names = SCREENS.map(({ name }) => name);
   expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
   expect(
-    SCREENS.flatMap(({ scenario }) => scenario?.replace(/^(demo|own|rehearsal|server):/, "") ?? []).filter(
+    SCREENS.flatMap(({ scenario }) => scenario?.replace(/^(demo|nodes|own|rehearsal|server):/, "") ?? []).filter(
       (scenario) => !(scenario in SCENARIOS),
     ),
   ).toEqual([]);

@@ -52,6 +52,11 @@ impl Repository {
         url.strip_prefix(&self.release_page("")).is_some_and(is_plain_name)
     }
 
+    /// The part of a release's manual that explains how to install it on a server.
+    pub fn server_manual_page(&self, version: &str) -> String {
+        format!("{}/blob/v{version}/docs/servers.md#install", self.url)
+    }
+
     /// Shell command that downloads, verifies and installs a release on a Debian or Ubuntu server.
     pub fn server_install_command(&self, version: &str) -> String {
         let downloads = format!("{}/releases/download/v{version}", self.url);

@@ -37,7 +37,7 @@ import { history, withEarlierDays } from "./history";
 import { ACTS, type Act } from "./scenarios";
 import { fakeNodes } from "./nodes";
 import { fakeSeatCommand } from "./own-computers";
-import { fakeServer } from "./server";
+import { fakeNewServer, fakeServer, SERVER_MANUAL } from "./server";
 import { withOutage } from "./server-outage";
 import { FakeCharters, monthlyReport } from "./charter";
 import { allowContact, announceAbsence, drill, restart } from "./absences";
@@ -127,11 +127,13 @@ export class FakeBackend implements Backend {
         Promise.resolve({
           version: this.world.appVersion,
           server_install_command: this.world.serverInstallCommand,
+          server_manual: this.world.serverInstallCommand === null ? null : SERVER_MANUAL,
           log: "/home/sam/.local/state/hearth/hearth.log",
           practice: this.world.practice,
           server: this.world.server,
         }),
       nodes: fakeNodes(world),
+      newServer: fakeNewServer(world),
       server: world.losesServer
         ? withOutage(fakeServer(world), clock, (state) => {
             this.act(state);

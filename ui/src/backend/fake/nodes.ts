@@ -18,6 +18,8 @@ export function fakeNodes(world: World): NodesShell {
   const servers = [null, ...savedServers(world)];
   const standing = (server: string | null): Standing => {
     if (server !== world.server) return OWN_SERVERS[server ?? ""] ?? UNUSED;
+    if (world.losesServer) return { state: "unreachable", is_empty: false, is_waiting: false };
+    if (!world.connected || world.forming !== null) return { state: "setup", is_empty: false, is_waiting: true };
     return world.clusters.length === 0 ? UNUSED : { state: "healthy", is_empty: false, is_waiting: false };
   };
 
@@ -27,7 +29,7 @@ export function fakeNodes(world: World): NodesShell {
       return () => undefined;
     },
     show(id, to) {
-      switchTo(servers[id] ?? "", to ?? "/");
+      switchTo(servers[id] ?? "", to ?? (standing(servers[id] ?? null).state === "setup" ? "/setup/next" : "/"));
       return Promise.resolve();
     },
   };

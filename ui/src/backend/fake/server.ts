@@ -1,14 +1,19 @@
 import { PLACE, SETS_UP_SERVER } from "../../model/node-place.svelte";
-import type { Download, Phase, Prompt, ServerOrder, ServerShell } from "../server";
+import { serverStorage } from "../../model/storage";
+import type { Download, Phase, Prompt, ServerLink, ServerOrder, ServerShell } from "../server";
 import type { World } from "./world";
 
 const TAILSCALE_BANNER =
   "# Tailscale SSH requires an additional check.\n# To authenticate, visit: https://login.tailscale.com/a/0123456789ab";
+export const SERVER_MANUAL = "https://git.example/a/hearth/blob/v0.1.0/docs/servers.md#install";
 const PASSWORD = "secret";
 const FINGERPRINT = "SHA256:xytIX0JIZS+TknNoOplcq/dUDq6ih0GEefghzeH8ug8";
 
 /** The server that the fake app has connected to. Like the real app's choice, it outlasts the page. */
 const SERVER_IN_USE = "fake.server";
+/** The servers that the fake app has added, and the node on whose page it added the last one. */
+const ADDED = "fake.added";
+const ADDED_FROM = "fake.addedFrom";
 
 const NEW_HOST: Prompt = {
   kind: "confirmation",
@@ -47,19 +52,24 @@ export function restoreServer(world: World): void {
   if (stage !== null) localStorage.setItem("hearth.draft.server", JSON.stringify({ typed: "sam@cupboard" }));
   if (stage === "service" || stage === "ready") {
     sessionStorage.setItem(SERVER_IN_USE, "sam@cupboard");
-    localStorage.setItem(SETS_UP_SERVER, "true");
+    serverStorage(localStorage, "sam@cupboard").setItem(SETS_UP_SERVER, "true");
   }
 
   const name = sessionStorage.getItem(SERVER_IN_USE);
   if (name === null) return;
   world.server = name === "" ? null : name;
-  // The app has stopped the local node, and the service on a new server is off.
-  if (world.savedServers.length === 0) world.connected = stage === "ready";
+  // The service on a new server is off.
+  const isNew = name !== "" && !world.savedServers.includes(name);
+  if (isNew) world.connected = stage === "ready";
+}
+
+function addedServers(): string[] {
+  return sessionStorage.getItem(ADDED)?.split(" ").filter(Boolean) ?? [];
 }
 
 /** The servers in the fake app's list. */
 export function savedServers(world: World): string[] {
-  return [...new Set([...world.savedServers, ...(world.server === null ? [] : [world.server])])];
+  return [...new Set([...world.savedServers, ...addedServers(), ...(world.server === null ? [] : [world.server])])];
 }
 
 /** Shows another node in a new page, at the route `to`. The name of the local node is empty. */
@@ -67,6 +77,8 @@ export function switchTo(server: string, to = "/"): void {
   sessionStorage.setItem(SERVER_IN_USE, server);
   void window.reopenHearth?.(`${location.pathname}${location.search}#${to}`, true);
 }
+
+type OnPhase = Parameters<ServerLink["follow"]>[0];
 
 /** An unknown server that asks for a password, and has Hearth from the second login on. */
 class FakeLogin {
@@ -76,7 +88,14 @@ class FakeLogin {
   #isKnownHost = false;
   #hasHearth = false;
 
-  constructor(readonly report: (phase: Phase, serverMessage?: string) => void) {}
+  constructor(
+    readonly world: World,
+    readonly onPhase: OnPhase,
+  ) {}
+
+  report(phase: Phase, serverMessage?: string): void {
+    this.onPhase(phase, serverMessage, this.#destination);
+  }
 
   ask(prompt: Prompt): void {
     this.#prompt = prompt;
@@ -87,7 +106,8 @@ class FakeLogin {
   run(order: ServerOrder): void {
     if (order.action === "connect") this.#destination = order.destination;
 
-    if (order.action === "leave") switchTo("");
+    const prompt = this.world.connectionStage === null ? undefined : PROMPT_AT[this.world.connectionStage];
+    if (order.action === "connect" && prompt !== undefined) this.ask(prompt);
     else if (order.action === "sign_out") this.report({ kind: "failed", problem: { kind: "signed_out", details: "" } });
     else if (order.action === "answer") this.#answer(order.answer);
     else if (this.#destination.endsWith(".ts.net")) this.report({ kind: "connecting" }, TAILSCALE_BANNER);
@@ -99,6 +119,8 @@ class FakeLogin {
     if (this.#prompt === NEW_HOST || answer !== PASSWORD) {
       this.ask(ASKS_PASSWORD);
     } else if (this.#hasHearth) {
+      sessionStorage.setItem(ADDED, [...addedServers(), this.#destination].join(" "));
+      sessionStorage.setItem(ADDED_FROM, this.world.server ?? "");
       switchTo(this.#destination);
     } else {
       this.#hasHearth = true;
@@ -107,10 +129,25 @@ class FakeLogin {
   }
 }
 
-/** The app's side of a server. One that has been in use for a while has a backup that waits. */
+/** The app's side of a first sign-in. */
+export function fakeNewServer(world: World): ServerLink {
+  let report: OnPhase | null = null;
+  const login = new FakeLogin(world, (...state) => report?.(...state));
+  return {
+    follow(onPhase) {
+      report = onPhase;
+      if (world.connectionStage === "install") onPhase(NO_HEARTH);
+      return () => (report = null);
+    },
+    order(order) {
+      login.run(order);
+      return Promise.resolve();
+    },
+  };
+}
+
+/** The app's side of the shown server. One that has been in use for a while has a backup that waits. */
 export function fakeServer(world: World): ServerShell {
-  let report: ((phase: Phase | null, serverMessage?: string) => void) | null = null;
-  const login = new FakeLogin((phase, serverMessage) => report?.(phase, serverMessage));
   let waiting: Download[] = sessionStorage.getItem(SERVER_IN_USE) === null ? [{ kind: "backup", id: 7 }] : [];
   const take = (): Promise<string> => {
     waiting = [];
@@ -118,15 +155,15 @@ export function fakeServer(world: World): ServerShell {
   };
   return {
     follow(onPhase) {
-      report = onPhase;
-      onPhase(world.server === null ? null : { kind: "connected" });
-      if (world.connectionStage === "install") onPhase(NO_HEARTH);
-      return () => (report = null);
+      if (world.server !== null) onPhase({ kind: "connected" });
+      return () => undefined;
     },
-    order(order) {
-      const prompt = world.connectionStage === null ? undefined : PROMPT_AT[world.connectionStage];
-      if (order.action === "connect" && prompt !== undefined) login.ask(prompt);
-      else login.run(order);
+    order({ action }) {
+      if (action === "leave") {
+        const others = addedServers().filter((name) => name !== world.server);
+        sessionStorage.setItem(ADDED, others.join(" "));
+        switchTo(sessionStorage.getItem(ADDED_FROM) ?? "");
+      }
       return Promise.resolve();
     },
     zone: () => Promise.resolve(-210),

@@ -1,6 +1,6 @@
 <script lang="ts">
   import type { UiError } from "$api";
-  import { tick } from "svelte";
+  import { tick, untrack } from "svelte";
 
   import type { Service, StopReason } from "../../backend/backend";
   import { asUiError } from "../../backend/errors";
@@ -32,8 +32,10 @@
    * Walks the user through the first connection to a server: sign in, install Hearth, and start its service. After the
    * second step, the app reloads this page to switch to the server's node.
    */
+  let { isNew }: { /** Whether the server isn't in the list yet. */ isNew: boolean } = $props();
   const app = useApp();
-  const { backend, node, place, server } = app;
+  const { backend, node, nodes, place, server } = app;
+  const login = $derived(isNew ? app.newServer : server);
   let typed = $state("");
   keepDraft(
     app,
@@ -41,6 +43,12 @@
     () => ({ typed }),
     (draft) => ({ typed } = draft),
   );
+  // The draft outlasts a connection that worked, but that server is no suggestion for the next one.
+  const draftedName = untrack(() => typed.trim());
+  const isDraftSaved = $derived(nodes.servers.some(({ name }) => name === draftedName));
+  $effect(() => {
+    if (isDraftSaved) typed = "";
+  });
   let service = $state<Service | null>(null);
   /** Why the app must not start the node automatically, if there is such a reason. */
   let stopReason = $state<StopReason | null>(null);
@@ -51,11 +59,11 @@
    */
   let isRechecking = $state(false);
 
-  const problem = $derived(server.phase?.kind === "failed" ? server.phase.problem.kind : null);
-  const isSigningIn = $derived(!server.isUsed && server.phase !== null && problem === null);
-  const destination = $derived(server.name ?? typed.trim());
+  const problem = $derived(login.phase?.kind === "failed" ? login.phase.problem.kind : null);
+  const isSigningIn = $derived(isNew && login.phase !== null && problem === null);
+  const destination = $derived(isNew ? typed.trim() : (server.name ?? ""));
   const currentStep = $derived.by(() => {
-    const isConnectedToServer = server.isUsed && !server.isAway;
+    const isConnectedToServer = !isNew && !server.isAway;
     if (isConnectedToServer) return node.connected ? DONE : SERVICE;
 
     // A newly opened page doesn't know which server an earlier attempt was for.
@@ -85,7 +93,7 @@
 
   function signIn(): Promise<void> {
     isRechecking = currentStep === INSTALL;
-    return server.isUsed ? server.order({ action: "sign_in" }) : place.connect(destination);
+    return isNew ? place.connect(destination) : login.order({ action: "sign_in" });
   }
 
   async function checkService(): Promise<void> {
@@ -119,19 +127,19 @@
   }
 
   function back(): void {
-    if (server.isUsed) {
+    if (!isNew) {
       void place.backOut();
     } else if (currentStep === INSTALL && !isSigningIn) {
-      server.forgetAttempt();
+      login.forgetAttempt();
     } else {
-      if (isSigningIn) void server.order({ action: "sign_out" });
-      finish();
+      if (isSigningIn) void login.order({ action: "sign_out" });
+      place.cancel();
     }
   }
 </script>
 
 <Question
-  title={t("server.connectTitle")}
+  title={t(isNew && nodes.servers.length > 0 ? "server.addTitle" : "server.connectTitle")}
   sentence={t(place.returnsToInvitation ? "server.keepsInvitation" : "server.about")}
 >
   <Form>
@@ -142,15 +150,15 @@
         title={t("server.login")}
         doneTitle={t("server.signedIn", { name: destination })}
       >
-        {#if server.isUsed}
+        {#if !isNew}
           <p class="number">{destination}</p>
         {:else}
           <TextField mono required label={t("server.name")} hint={t("server.nameHint")} bind:value={typed} />
         {/if}
-        {#if server.error === null && destination !== ""}<LinkState />{/if}
+        {#if login.error === null && destination !== ""}<LinkState {login} />{/if}
       </ConnectStep>
       <ConnectStep number={INSTALL} current={currentStep} title={t("server.install")} doneTitle={t("server.installed")}>
-        {#if problem !== "no_hearth"}<LinkState />{/if}
+        {#if problem !== "no_hearth"}<LinkState {login} />{/if}
         {#if problem !== "old_app"}<InstallSteps {destination} />{/if}
       </ConnectStep>
       <ConnectStep
@@ -172,14 +180,14 @@
       </ConnectStep>
     </ol>
     <p role="status">{currentStep === DONE ? t("server.ready") : ""}</p>
-    <ErrorCard error={server.error} />
+    <ErrorCard error={login.error} />
     <Footer>
       <Button submits kind="first" disabled={isSigningIn || isWorking || destination === ""} onclick={mainAction.run}>
         {t(mainAction.label)}
       </Button>
       <Back onclick={back} />
       {#if isSigningIn}
-        <Button kind="quiet" onclick={() => void server.order({ action: "sign_out" })}>{t("server.cancel")}</Button>
+        <Button kind="quiet" onclick={() => void login.order({ action: "sign_out" })}>{t("server.cancel")}</Button>
       {/if}
     </Footer>
   </Form>

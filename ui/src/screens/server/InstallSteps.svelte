@@ -2,14 +2,15 @@
   import type { AppInfo } from "../../backend/backend";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import { followLink } from "../../model/outside";
   import CommandBox from "./CommandBox.svelte";
   import { copyCommand } from "./ssh";
 
   /** Explains how to install this app's version of Hearth on the server. `destination` is its `[user@]host[:port]`. */
   let { destination }: { destination: string } = $props();
-  const { backend } = useApp();
+  const app = useApp();
   let info = $state.raw<AppInfo | null>(null);
-  void backend.app?.info().then((found) => (info = found));
+  void app.backend.app?.info().then((found) => (info = found));
 </script>
 
 {#if info !== null && info.server_install_command !== null}
@@ -22,4 +23,19 @@
   <p>{t("server.installPackage")}</p>
   <CommandBox command="sudo apt install --no-install-recommends ./{file}" />
 {/if}
-<p class="small muted">{t("server.signsInAgain")} {t("server.otherLinux")}</p>
+<p class="small muted">
+  {t("server.signsInAgain")}
+  {#if info !== null && info.server_manual !== null}
+    {@const url = info.server_manual}
+    <a
+      href={url}
+      onclick={(event) => {
+        followLink(app, event, url);
+      }}
+    >
+      {t("server.otherLinuxLink")}
+    </a>
+  {:else}
+    {t("server.otherLinux")}
+  {/if}
+</p>

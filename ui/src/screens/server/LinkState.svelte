@@ -3,11 +3,13 @@
   import RawDetails from "../../components/RawDetails.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import type { ServerLogin } from "../../model/server-login.svelte";
   import ServerMessage from "./ServerMessage.svelte";
 
-  /** Shows the state of the SSH connection to the server, and what to do if it has failed. */
+  /** Shows the state of the SSH connection to a server, and what to do if it has failed. */
+  let { login }: { login: ServerLogin } = $props();
   const { server } = useApp();
-  const { phase } = $derived(server);
+  const { phase } = $derived(login);
 </script>
 
 <div class="stack gap-2" role="status">
@@ -16,9 +18,9 @@
     <p><strong>{t(`server.problem.${kind}`)}</strong> {t(`server.remedy.${kind}`)}</p>
     {#if details !== ""}<RawDetails text={details} />{/if}
     {#if kind === "unreachable"}<LocalNetworkHint />{/if}
-    {#if server.isUsed && kind === "unreachable"}<p>{t("server.retries")}</p>{/if}
+    {#if login === server && kind === "unreachable"}<p>{t("server.retries")}</p>{/if}
   {:else if phase !== null}
     <p>{t(`server.phase.${phase.kind}`)}</p>
   {/if}
-  {#if server.message !== ""}<ServerMessage text={server.message} />{/if}
+  {#if login.message !== ""}<ServerMessage text={login.message} />{/if}
 </div>

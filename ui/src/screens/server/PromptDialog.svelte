@@ -7,7 +7,7 @@
   import Notice from "../../components/Notice.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
-  import { useApp } from "../../model/app.svelte";
+  import type { ServerLogin } from "../../model/server-login.svelte";
   import { firstFieldFocused } from "../stake/focus";
   import Command from "./Command.svelte";
   import { classifyPrompt } from "./ssh";
@@ -16,23 +16,26 @@
    * A dialog for a prompt from `ssh`, such as for a password or a new host key. Prompts that Hearth recognizes get an
    * explanation. The original is only ever shown as plain text, and the answer isn't stored.
    */
-  let { id, prompt }: { id: number; prompt: Prompt } = $props();
-  const { server } = useApp();
+  let { login, id, prompt }: { login: ServerLogin; id: number; prompt: Prompt } = $props();
   let secret = $state("");
   /** The sentence that says who wrote the prompt. */
   const INTRODUCTION = { ssh: "server.fromSsh", server: "server.fromServer", unknown: "server.fromUnknown" } as const;
   const topic = $derived(classifyPrompt(prompt));
 
   function answer(): void {
-    void server.order({ action: "answer", prompt: id, answer: prompt.kind === "secret" ? secret : "yes" });
+    void login.order({ action: "answer", prompt: id, answer: prompt.kind === "secret" ? secret : "yes" });
   }
 
   function cancel(): void {
-    void server.order({ action: "sign_out" });
+    void login.order({ action: "sign_out" });
   }
 </script>
 
-<Dialog title={t(`server.prompt.${topic.kind}`)} onclose={cancel}>
+<Dialog
+  title={t(`server.prompt.${topic.kind}`)}
+  context={t("server.signingIn", { name: login.destination })}
+  onclose={cancel}
+>
   <div {@attach firstFieldFocused}>
     <Form>
       {#if topic.kind === "host_key"}
@@ -51,7 +54,7 @@
           <p><strong>{t("server.unknownOrigin")}</strong></p>
         {/if}
         {#if prompt.kind === "secret"}
-          {#if server.asksAgain}<Notice tone="error"><p>{t(`server.wrong.${topic.kind}`)}</p></Notice>{/if}
+          {#if login.asksAgain}<Notice tone="error"><p>{t(`server.wrong.${topic.kind}`)}</p></Notice>{/if}
           <TextField
             kind="password"
             label={t(`server.answer.${topic.kind}`)}

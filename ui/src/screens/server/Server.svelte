@@ -21,14 +21,16 @@
 
 {#if server.shell === null}
   <Head title={t("server.connect")} sentence={t("server.needsApp")} />
-{:else if server.name === null || place.isFirstConnection}
-  <Connect />
+{:else if server.name === null || place.addsServer}
+  <Connect isNew />
+{:else if place.isFirstConnection}
+  <Connect isNew={false} />
 {:else}
   <Head title={t("server.title")} sentence={t("server.independent")} />
   <div class="stack gap-4">
     <Card title={server.name}>
       <div class="stack">
-        <LinkState />
+        <LinkState login={server} />
         {#if server.phase?.kind === "failed"}
           {@const { kind } = server.phase.problem}
           {@const needsLogin = kind === "signed_out" || kind === "not_approved" || kind === "refused"}
@@ -47,8 +49,10 @@
         <p>{t("server.alerts")} <a href={href({ name: "settings", tab: "alerts" })}>{t("server.setUpAlerts")}</a></p>
       </div>
     </Card>
-    <p class="muted">{t("server.leaveText")}</p>
-    <div><Button onclick={() => void server.order({ action: "leave" })}>{t("server.leave")}</Button></div>
+    <p class="muted">{t("server.leaveText", { name: server.name })}</p>
+    <div>
+      <Button onclick={() => void server.order({ action: "leave" })}>{t("server.leave", { name: server.name })}</Button>
+    </div>
     <ErrorCard error={server.error} />
   </div>
 {/if}

@@ -8,13 +8,21 @@
   import PromptDialog from "./PromptDialog.svelte";
 
   /**
-   * The notices that can appear above any screen when the node runs on a server: an SSH prompt, a lost connection, and
-   * files that haven't been downloaded from the server yet.
+   * The notices that can appear above any screen once the user has a server: an SSH prompt, a lost connection, files
+   * that haven't been downloaded from the server yet, and the risk of restoring another node's backup.
    */
   const app = useApp();
-  const { node, router, server } = app;
+  const { newServer, node, nodes, place, router, server } = app;
   const { shell } = server;
-  const { phase } = $derived(server);
+  /** Only one server may prompt at a time, so that none can catch an answer that was meant for another. */
+  const login = $derived(place.addsServer || newServer.phase?.kind === "asking" ? newServer : server);
+  const { phase } = $derived(login);
+  /** The other nodes that may be running key shares, while the user restores a backup on this one. */
+  const othersInUse = $derived(
+    router.route.name === "bring-back"
+      ? nodes.list.filter(({ isShown, isEmpty, state }) => !isShown && !isEmpty && state !== "stopped")
+      : [],
+  );
   /** The ID of the download that the user has asked to discard. It takes a second click to confirm. */
   let pendingDiscardId = $state<number | null>(null);
 
@@ -26,7 +34,10 @@
 </script>
 
 {#if phase?.kind === "asking"}
-  {#key phase.id}<PromptDialog id={phase.id} prompt={phase.prompt} />{/key}
+  {#key `${login.destination} ${phase.id}`}<PromptDialog {login} id={phase.id} prompt={phase.prompt} />{/key}
+{/if}
+{#if othersInUse.length > 0}
+  <p class="restoring">{t("nodes.restoring", { names: othersInUse.map(({ name }) => name).join(", ") })}</p>
 {/if}
 {#if server.isAway}
   {#if !node.connected && router.route.name !== "server"}<ConnectionBanner />{/if}
@@ -51,6 +62,12 @@
 {/if}
 
 <style>
+  .restoring {
+    max-width: none;
+    margin-block: calc(-1 * var(--space-3)) var(--space-2);
+    color: var(--warn);
+    font-weight: 600;
+  }
   .above {
     margin-bottom: var(--space-5);
   }

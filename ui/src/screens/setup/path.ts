@@ -49,7 +49,7 @@ export function asksPlace({ place, router: { route } }: App): boolean {
 
 /** Whether the app is showing the first connection to a server, rather than the settings of an existing one. */
 export function isConnecting({ place, router, server }: App): boolean {
-  return router.route.name === "server" && server.shell !== null && (!server.isUsed || place.isFirstConnection);
+  return router.route.name === "server" && server.shell !== null && (place.addsServer || place.isFirstConnection);
 }
 
 /** The setup step that the current screen belongs to. `null` outside the guided setup. */
