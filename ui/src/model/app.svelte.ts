@@ -59,6 +59,8 @@ export class App {
   readonly rehearsal: Rehearsal;
   /** Where this node's form drafts are stored. In a practice run, this is only in memory. */
   readonly storage: PageStorage;
+  /** Where facts about the user are stored that apply to all nodes, such as preferences and saved backups. */
+  readonly commonStorage: PageStorage;
   /**
    * The invitation that the user has pasted. Anyone who has it can take the seat, so it isn't persisted, except by
    * `place` while the app connects to a server.
@@ -95,21 +97,21 @@ export class App {
   ) {
     this.server = new ServerModel(practice === null ? (backend.app?.server ?? null) : null, serverName);
     this.newServer = new ServerLogin(practice === null ? (backend.app?.newServer ?? null) : null);
-    const commonStorage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
-    this.storage = serverName === null ? commonStorage : serverStorage(commonStorage, serverName);
+    this.commonStorage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
+    this.storage = serverName === null ? this.commonStorage : serverStorage(this.commonStorage, serverName);
     this.node = new NodeModel(backend, clock, () => this.server.isAway);
     this.nodes = new Nodes(this, practice === null ? (backend.app?.nodes ?? null) : null);
     this.router = new Router(window);
-    this.preferences = new Preferences(commonStorage);
+    this.preferences = new Preferences(this.commonStorage);
     this.toasts = new Toasts(clock);
     this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
     this.ownComputers = new OwnComputers(this);
-    this.withdrawalOwners = new WithdrawalOwners(this.storage, this.ownComputers.seats);
+    this.withdrawalOwners = new WithdrawalOwners(this.commonStorage, this.ownComputers.seats);
     this.committee = new CommitteeModel(backend);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);
-    this.savedBackups = new SavedBackups(this.storage);
+    this.savedBackups = new SavedBackups(this.commonStorage);
     this.place = new NodePlace(this, practice === null ? window.sessionStorage : this.storage);
   }
 

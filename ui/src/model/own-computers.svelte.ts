@@ -97,7 +97,7 @@ export class OwnComputers {
 
   constructor(app: App) {
     this.#app = app;
-    this.seats = new OwnSeats(app.storage);
+    this.seats = new OwnSeats(app.commonStorage);
     this.#kinds = readDraft(app, "seats", USUAL_SEATS).kinds;
   }
 

@@ -134,8 +134,10 @@
     flex: none;
   }
   @media (max-width: 899px) {
+    nav,
     nav:only-child {
-      width: 7rem;
+      width: 5.5rem;
+      padding-inline: 2px;
     }
     /* Beside the collapsed sidebar, each node has its name below its state's shape. */
     button {
@@ -143,9 +145,6 @@
       gap: 0;
       padding-inline: 0;
       text-align: center;
-    }
-    nav {
-      padding-inline: 2px;
     }
     .node {
       font-size: 0.6875rem;

@@ -95,6 +95,7 @@
   @media (max-width: 899px) {
     nav {
       width: 3.75rem;
+      min-width: 100%;
       padding-inline: var(--space-2);
     }
     .brand {

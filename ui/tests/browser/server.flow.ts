@@ -207,6 +207,15 @@ describe("an owner with several nodes", () => {
       await page.waitForURL(/#\/(forming|setup\/(clients|boot|phone))$/);
     }));
 
+  test("is still known as the owner of the other seats on a server's page", () =>
+    within({ scenario: "own:agreeing", at: "/forming" }, async ({ page }) => {
+      const heading = await page.innerText("main h1");
+      expect(heading).not.toContain("friends");
+      await switchTo(page, "sam@cupboard");
+      await page.evaluate(() => (location.hash = "#/forming"));
+      await isAt(page, heading);
+    }));
+
   // Shows: separate-nodes
   test("finds a draft only on the node where it was typed", () =>
     within({ scenario: "nodes:new" }, async ({ page }) => {
