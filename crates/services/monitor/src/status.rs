@@ -269,7 +269,7 @@ impl StatusTask {
             }
             StatusEvent::Running => self.view.node.state = NodeState::Running,
             StatusEvent::Stopping => self.view.node.state = NodeState::Stopping,
-            StatusEvent::ClusterOpened(membership) => self.add_cluster(*membership),
+            StatusEvent::ClusterOpened(membership) => self.add_cluster(*membership, now),
             StatusEvent::ClusterClosed(id) => {
                 // Update the view once more, because the cluster's last events may raise an alert.
                 self.publish_view(now);
@@ -556,10 +556,12 @@ impl StatusTask {
     }
 
     /// Adds a cluster to the view. The user's own clusters are listed before SSV committees.
-    fn add_cluster(&mut self, membership: Membership) {
+    fn add_cluster(&mut self, membership: Membership, now: UnixMillis) {
         let cluster = membership.view();
         self.load_history(cluster.id);
-        self.states.insert(cluster.id, ClusterState::new(membership));
+        let mut state = ClusterState::new(membership);
+        state.opened_ms = now.get();
+        self.states.insert(cluster.id, state);
         self.view.clusters.push(cluster);
         self.view.clusters.sort_by_key(|cluster| !cluster.has(Feature::OwnValidators));
     }
@@ -673,10 +675,13 @@ impl StatusTask {
         let own_chain =
             ChainCheck::from_beacon_states(self.view.beacons.iter().map(|beacon| beacon.state));
         for cluster in &mut self.view.clusters {
-            if spec.is_some() {
-                peers::mark_silent_peers(cluster, started_ms.max(self.followed_ms), now);
-            }
             let Some(state) = self.states.get_mut(&cluster.id) else { continue };
+            state.opened_ms = state.opened_ms.min(now.get());
+            if spec.is_some() {
+                // A cluster that opens in a running node gets the same time to find its peers.
+                let dials_since_ms = started_ms.max(self.followed_ms).max(state.opened_ms);
+                peers::mark_silent_peers(cluster, dials_since_ms, now);
+            }
             cluster.gloas.from_ms = spec.and_then(gloas_start);
             cluster.asks_disclosure = state.asks_disclosure(cluster);
             state.show_wait(cluster, spec, now);

@@ -55,6 +55,8 @@ use super::view_part::ViewPart;
 pub(super) struct ClusterState {
     /// Why the signer runs inside the node instead of in its own process, if it does.
     pub(super) signer_in_node: Option<String>,
+    /// When the node opened the cluster.
+    pub(super) opened_ms: u64,
     features: &'static [Feature],
     duty_log: DutyLog,
     /// Details of the cluster from its lock, and of its validators from the chain.
@@ -109,6 +111,7 @@ impl ClusterState {
             duty_log: DutyLog::new(&membership),
             me: membership.me,
             signer_in_node: membership.signer_in_node,
+            opened_ms: 0,
             features: membership.features,
             facts: membership.facts,
             readiness: None,

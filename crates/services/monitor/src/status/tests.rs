@@ -584,6 +584,28 @@ fn nicknames_are_known_after_a_restart() {
 }
 
 #[tokio::test]
+async fn cluster_that_opens_in_a_running_node_gets_time_to_find_its_operators() {
+    let mut node = TestNode::new(None, Vec::new());
+    let membership = Membership {
+        me: membership::tests::operator(0),
+        operators: 4,
+        nickname: String::new(),
+        facts: membership::tests::facts(),
+        features: FEATURES,
+        signer_in_node: None,
+    };
+    let at = |slot| UnixMillis::new(slot * SLOT_MS);
+    node.task.handle(StatusEvent::ClusterClosed(ID), at(0));
+    node.task.handle(StatusEvent::ClusterOpened(Box::new(membership)), at(HOUR));
+
+    for (slot, expected) in [(HOUR + 1, OperatorState::Unknown), (HOUR + 3, OperatorState::Offline)]
+    {
+        node.task.publish_view(at(slot));
+        assert_eq!(node.task.view.clusters[0].seats[1].state, expected, "slot {slot}");
+    }
+}
+
+#[tokio::test]
 async fn silent_operators_are_offline_even_if_the_clock_was_ahead() {
     let mut node = TestNode::new(None, Vec::new());
     let ahead_ms = 2 * HOUR * SLOT_MS;

@@ -212,7 +212,12 @@ impl ClusterState {
                 )
             }
         };
-        Some(Wait { is_shown: wait.is_shown || cluster.refuses.is_some(), ..wait })
+
+        // The operators of a new cluster start a few seconds apart. Those that announce the wait
+        // first would look like an outage to a node that doesn't show its own wait yet.
+        let is_shared =
+            wait.cause == Cause::EarlierProgram && cluster.seats.iter().any(is_waiting_peer);
+        Some(Wait { is_shown: wait.is_shown || cluster.refuses.is_some() || is_shared, ..wait })
     }
 
     /// Whether a wait needs no alert: it's on schedule, enough operators are there, and nothing
@@ -349,11 +354,14 @@ fn count_offline_peers(cluster: &ClusterView) -> usize {
 
 /// Counts the other operators that aren't signing, except those in a planned wait of their own.
 fn count_failing_peers(cluster: &ClusterView) -> usize {
-    let is_planned = |seat: &OperatorStatus| {
-        let reason = seat.self_report.as_ref().map(|report| report.reason);
-        matches!(reason, Some(IdleReason::SlashingProtection | IdleReason::OtherProgram))
-    };
-    cluster.seats.iter().filter(|seat| !seat.me && seat.is_absent() && !is_planned(seat)).count()
+    let seats = cluster.seats.iter();
+    seats.filter(|seat| !seat.me && seat.is_absent() && !is_waiting_peer(seat)).count()
+}
+
+/// Whether this is another operator that reports a planned wait.
+fn is_waiting_peer(seat: &OperatorStatus) -> bool {
+    let reason = seat.self_report.as_ref().map(|report| report.reason);
+    !seat.me && matches!(reason, Some(IdleReason::SlashingProtection | IdleReason::OtherProgram))
 }
 
 fn epoch_at(spec: &ChainSpec, time: UnixMillis) -> Epoch {

@@ -165,6 +165,15 @@ fn wait_after_a_split_has_one_sentence_and_no_duties() {
 }
 
 #[test]
+fn first_wait_is_shown_as_soon_as_another_operator_reports_it() {
+    for (reason, is_shown) in [(IdleReason::SlashingProtection, true), (IdleReason::Fault, false)] {
+        let mut node = Node::new(FEATURES);
+        node.view.seats[1].self_report = Some(reason.into());
+        assert_eq!(node.is_calm(START, ASKING), is_shown, "{reason:?}");
+    }
+}
+
+#[test]
 fn program_that_keeps_signing_ends_the_calm_and_its_votes_never_count() {
     for (name, is_found, slot, readiness) in [
         ("in a block", true, 11 * SLOTS + 5, ASKING),
