@@ -537,9 +537,14 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
             &["validator 0 ", "solo", "will be slashed", "hasn't been started"],
         );
         assert_ends(
-            sam.continue_in_terminal("keys removed\nabsent.json\n\n"),
+            sam.continue_in_terminal("keys removed\n\ncontinue anyway\nabsent.json\n\n"),
             true,
-            &["can't be used", "Every operator has", "Don't make a deposit"],
+            &[
+                "the keys are still there",
+                "can't be used",
+                "Every operator has",
+                "Don't make a deposit",
+            ],
         );
     } else {
         lobby.start_ceremony().await;

@@ -46,6 +46,28 @@ pub struct KeysToRemove {
     pub validators: Vec<SplitValidator>,
 }
 
+/// Looks for keys that the owner says they've removed from the old validator client.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct RemainingKeysRequest {
+    /// The folder from which the keystores were opened. The clients' default folders are always
+    /// searched as well.
+    pub folder: String,
+    #[cfg_attr(feature = "typescript", ts(type = "Array<string>"))]
+    pub validators: Vec<ValidatorPubkey>,
+}
+
+/// The signs that an old validator client may still have keys that are about to be split.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct RemainingKeys {
+    /// The keystores and client settings that still have one of the validators.
+    pub files: Vec<String>,
+    /// A message for each place that couldn't be checked.
+    pub unchecked: Vec<String>,
+}
+
 /// Signing history of the old validator client, as the organizer of a split sees it.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]

@@ -12,6 +12,7 @@ mod encrypted;
 mod found;
 mod passwords;
 mod places;
+mod remaining;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,7 @@ use found::{Found, KeyFile};
 use passwords::Passwords;
 pub(crate) use places::COMBINED_HISTORY;
 pub use places::{history_near, keystore_places};
+pub use remaining::remaining_keys;
 
 /// Size limit of a file. Keystores are much smaller.
 const MAX_KEY_FILE_BYTES: u64 = 1 << 20;

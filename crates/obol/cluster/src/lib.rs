@@ -125,7 +125,7 @@ pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};
 pub use keys::{
     ExistingKeys, KeyOrder, KeysError, ListedKeys, history_near, keystore_places, list_keys,
-    read_chosen_keys, read_keys, read_keys_with, removal_warning,
+    read_chosen_keys, read_keys, read_keys_with, remaining_keys, removal_warning,
 };
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_history::OldHistory;

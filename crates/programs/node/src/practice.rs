@@ -87,6 +87,7 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         MoveIn(_)
         | FindKeystores(_)
         | OpenKeystores(_)
+        | RemainingKeys(_)
         | SsvOperator(SsvOperatorRequest::Import { .. }) => no_keys(),
         // A practice run's files can be told from real ones by their network, but a demo's can't.
         CheckDeposit(check) if check.keyshares.is_some() && is_demo => no_keys(),
@@ -228,6 +229,7 @@ mod tests {
                 "doesn't send messages",
             ),
             ("find_keystores", json!({}), "real keys"),
+            ("remaining_keys", json!({"folder": "/a", "validators": []}), "real keys"),
             ("move_in", json!({"path": "/charon", "confirmed": true}), "real keys"),
             (
                 "bring_back",

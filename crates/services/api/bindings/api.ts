@@ -107,6 +107,7 @@ export type Commands = {
   change_shared: { request: ChangeSharedRequest; reply: SharedStakeView; acts: true };
   find_keystores: { request: FindKeystoresRequest; reply: FindKeystoresReply; acts: true };
   open_keystores: { request: OpenKeystoresRequest; reply: OpenKeystoresReply; acts: true };
+  remaining_keys: { request: RemainingKeysRequest; reply: RemainingKeys; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
   plan_cluster: { request: PlanClusterRequest; reply: FormingReply; acts: true };
   plan_change: { request: PlanChangeRequest; reply: FormingReply; acts: true };
@@ -3519,6 +3520,17 @@ export type ReleaseView = { version: string,
   installation: Installation,
   /** Web page of an unsigned release. The node knows only its version, and doesn't install it. */
   page?: string, };
+
+export type RemainingKeys = {
+  /** The keystores and client settings that still have one of the validators. */
+  files: Array<string>,
+  /** A message for each place that couldn't be checked. */
+  unchecked: Array<string>, };
+
+export type RemainingKeysRequest = {
+  /** The folder from which the keystores were opened. The clients' default folders are always
+ * searched as well. */
+  folder: string, validators: Array<string>, };
 
 export type RemoveChannelRequest = {
   /** Number of the channel. */

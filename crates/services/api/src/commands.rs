@@ -91,6 +91,7 @@ pub use crate::slashing::{
 };
 pub use crate::split::{
     FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest,
+    RemainingKeys, RemainingKeysRequest,
 };
 pub use crate::ssv::{SsvFollowRequest, SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
 pub use crate::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
@@ -407,6 +408,8 @@ commands! {
         ACTS find_keystores: FindKeystores(FindKeystoresRequest) -> FindKeystoresReply;
         /// Opens keystores, so that a new cluster can split their keys.
         ACTS open_keystores: OpenKeystores(OpenKeystoresRequest) -> OpenKeystoresReply;
+        /// Looks for keys that should have been removed from the old validator client.
+        ACTS remaining_keys: RemainingKeys(RemainingKeysRequest) -> RemainingKeys;
         /// Cluster that is being formed.
         ACTS forming: Forming(FormingRequest) -> FormingReply;
         /// Plans a cluster and creates its invitations.

@@ -84,6 +84,7 @@ impl Request {
             Self::Committee(request) => committee_request_paths(request),
 
             Self::OpenKeystores(_)
+            | Self::RemainingKeys(_)
             | Self::BeginCeremony(_)
             | Self::MoveIn(_)
             | Self::SlashingImport(_)

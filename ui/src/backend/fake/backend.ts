@@ -61,7 +61,7 @@ import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
 import { searchDirectory } from "./ssv-directory";
 import { askOperator } from "./ssv-operator";
-import { openKeystores, PLACES } from "./keystores";
+import { openKeystores, PLACES, remainingKeys } from "./keystores";
 import { fakePractice } from "./practice";
 import { FakeStake, FakeWallet } from "./stake";
 import { trends } from "./trends";
@@ -302,7 +302,11 @@ export class FakeBackend implements Backend {
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
     stake_address: (request) => controller(request, this.world.settings.builders),
     find_keystores: () => PLACES,
-    open_keystores: openKeystores,
+    open_keystores: (request) => {
+      this.#forming.keyFolder = request.folder.replace(/^~/, "/home/sam");
+      return openKeystores(request);
+    },
+    remaining_keys: remainingKeys(),
     forming: ({ code_of }) => this.#forming.show(code_of),
     plan_cluster: (request) => this.#forming.plan(request),
     plan_change: (request) => {

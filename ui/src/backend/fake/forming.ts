@@ -119,6 +119,8 @@ type Seat = { nickname: string; taken: boolean; agreed: boolean; ready: boolean;
 
 /** Lobby whose other operators act shortly after this one. */
 export class FakeForming {
+  /** The folder from which keystores were last opened. */
+  keyFolder = "/home/sam/.lighthouse/hoodi";
   #plan: ClusterPlan | null = null;
   /** Existing cluster that is changed. */
   #change: ClusterChangeView | null = null;
@@ -499,7 +501,7 @@ export class FakeForming {
       needs_keystores: false,
       ...((this.#plan?.split.length ?? 0) > 0 && {
         keys_to_remove: {
-          folder: "/home/sam/.lighthouse/hoodi",
+          folder: this.keyFolder,
           validators: (this.#plan?.split ?? []).map((pubkey, at) => ({ pubkey, index: String(1_234_567 + at) })),
         },
         old_history: { found: FOUND_HISTORY, sent: this.#history, outdated: [] },

@@ -1,4 +1,10 @@
-import type { FindKeystoresReply, OpenKeystoresReply, OpenKeystoresRequest } from "$api";
+import type {
+  FindKeystoresReply,
+  OpenKeystoresReply,
+  OpenKeystoresRequest,
+  RemainingKeys,
+  RemainingKeysRequest,
+} from "$api";
 
 import texts from "../../../messages/en.node.json";
 import { Failure } from "../backend";
@@ -47,5 +53,18 @@ export function openKeystores({ folder, password, validator }: OpenKeystoresRequ
       needs_fee_recipient: true,
       warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.contract"]),
     }),
+  };
+}
+
+/** The first search still finds a keystore, and later ones don't. A folder named `prysm` can never be checked. */
+export function remainingKeys(): (request: RemainingKeysRequest) => RemainingKeys {
+  let searches = 0;
+  return ({ folder }) => {
+    searches += 1;
+    const wallet = `${folder}/direct/accounts/all-accounts.keystore.json`;
+    if (folder.includes("prysm"))
+      return { files: [], unchecked: [texts["split.remaining.sealed"].replace("{path}", wallet)] };
+    const keystore = `${folder}/validators/0x${"3ac3d1f6".repeat(12)}/voting-keystore.json`;
+    return { files: searches === 1 ? [keystore] : [], unchecked: [] };
   };
 }

@@ -6,16 +6,19 @@ use std::io::IsTerminal as _;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
-use hearth_api::split::{KeysToRemove, SplitValidator};
+use hearth_api::split::{KeysToRemove, RemainingKeys, SplitValidator};
+use hearth_cluster::remaining_keys;
 use hearth_types::typed::items;
 use hearth_types::{ValidatorIndex, ValidatorPubkey};
 
 use crate::output;
 use crate::output::plain;
-use crate::prompt::ask_to_confirm;
+use crate::prompt::{answer, ask_to_confirm};
 
 /// What the user has to type to confirm that they've removed the keys.
 const PHRASE: &str = "keys removed";
+/// What the user has to type if Hearth still finds the keys, or can't look for them.
+const OVERRIDE_PHRASE: &str = "continue anyway";
 
 /// The validators that the owner has chosen with `--split-validators`.
 pub(crate) struct Choice {
@@ -88,15 +91,62 @@ impl Choice {
 
         output::stderr_line("\nAll other validators stay with your old validator client.\n");
         ensure!(
-            !std::io::stdin().is_terminal() || confirms_removal(),
+            !std::io::stdin().is_terminal() || confirms_removal(Some(folder), opened),
             "no keys were split. Remove the keys, and run the command again"
         );
         Ok(())
     }
 }
 
-pub(crate) fn confirms_removal() -> bool {
-    ask_to_confirm(&format!("Type \"{PHRASE}\" to continue:"), PHRASE)
+/// Has the owner confirm the removal, and then looks for the keys. `folder` is where the keystores
+/// were opened, which older nodes don't report.
+pub(crate) fn confirms_removal(folder: Option<&Path>, validators: &[ValidatorPubkey]) -> bool {
+    if !ask_to_confirm(&format!("Type \"{PHRASE}\" to continue:"), PHRASE) {
+        return false;
+    }
+
+    let home = std::env::home_dir();
+    let question = format!("Press Enter to check again, or type \"{OVERRIDE_PHRASE}\":");
+    loop {
+        let remaining = match folder {
+            Some(folder) => remaining_keys(folder, validators, home.as_deref()),
+            None => RemainingKeys {
+                files: Vec::new(),
+                unchecked: vec!["the node didn't say where the keystores came from".to_owned()],
+            },
+        };
+        let Some(warning) = remaining_warning(&remaining) else { return true };
+
+        output::stderr_line(warning);
+        let Some(typed) = answer(&question) else { return false };
+        if typed.trim().eq_ignore_ascii_case(OVERRIDE_PHRASE) {
+            return true;
+        }
+    }
+}
+
+/// Returns `None` if the search found no key, and could look everywhere.
+fn remaining_warning(RemainingKeys { files, unchecked }: &RemainingKeys) -> Option<String> {
+    let mut lines = Vec::new();
+    for (title, entries) in [
+        ("Warning: the keys are still there:", files),
+        ("Warning: Hearth can't tell whether the keys are gone:", unchecked),
+    ] {
+        if !entries.is_empty() {
+            lines.push(format!("\n{title}"));
+            lines.extend(entries.iter().map(|entry| format!("  {}", plain(entry))));
+        }
+    }
+    if lines.is_empty() {
+        return None;
+    }
+
+    lines.push(
+        "\nA copy that no client reads can stay. Only continue if you've checked that no validator \
+         client can load these keys, or the validators can be slashed."
+            .to_owned(),
+    );
+    Some(lines.join("\n"))
 }
 
 /// Lists the keys to remove, and steps 1 to 3 of the removal. The caller adds step 4.
@@ -144,6 +194,19 @@ mod tests {
             "validator_key_cache",
         ] {
             assert!(shown.contains(part), "{part}: {shown}");
+        }
+    }
+
+    #[test]
+    fn remaining_key_and_unchecked_folder_both_warn() {
+        let some = || vec!["/old/keys".to_owned()];
+        assert_eq!(remaining_warning(&RemainingKeys::default()), None);
+        for (files, unchecked, expected) in [
+            (some(), Vec::new(), "the keys are still there:\n  /old/keys"),
+            (Vec::new(), some(), "can't tell whether the keys are gone:\n  /old/keys"),
+        ] {
+            let shown = remaining_warning(&RemainingKeys { files, unchecked }).unwrap();
+            assert!(shown.contains(expected) && shown.contains("slashed"), "{shown}");
         }
     }
 

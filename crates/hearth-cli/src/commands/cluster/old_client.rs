@@ -2,6 +2,7 @@
 //! which the owner removes the keys from the old validator client.
 
 use std::io::IsTerminal as _;
+use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use hearth_api::forming::{BeginCeremonyRequest, Forming};
@@ -34,7 +35,8 @@ pub(crate) fn confirm_removal(forming: &Forming) -> anyhow::Result<KeysRemoved> 
     output::stderr_line(format!(
         "4. Stop it, and keep it stopped until the key ceremony has started.\n\n{NEVER_AGAIN}\n"
     ));
-    ensure!(confirms_removal(), NOT_STARTED);
+    let folder = forming.keys_to_remove.as_ref().map(|keys| Path::new(&keys.folder));
+    ensure!(confirms_removal(folder, &forming.plan.split), NOT_STARTED);
     Ok(KeysRemoved(()))
 }
 

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use hearth_types::ValidatorPubkey;
 use zeroize::Zeroizing;
 
 use super::found::{File, name_of};
@@ -22,6 +23,8 @@ const REMOTE_TYPES: [&str; 6] =
 pub(super) struct ClientSettings {
     /// The keystores that the settings list, and that are in the folder.
     pub(super) keystores: BTreeSet<PathBuf>,
+    /// The validators that the settings list by public key, each with the file that lists it.
+    pub(super) validators: Vec<(ValidatorPubkey, PathBuf)>,
     /// Those of `keystores` that have `enabled: false`.
     pub(super) disabled: BTreeSet<PathBuf>,
     /// Password files, each with the keystores that it opens.
@@ -59,6 +62,9 @@ impl ClientSettings {
             if value(entry, &["keyType"]).is_some_and(|curve| !curve.eq_ignore_ascii_case("BLS")) {
                 continue;
             }
+
+            let listed = value(entry, &["voting_public_key"]).and_then(|key| key.parse().ok());
+            self.validators.extend(listed.map(|validator| (validator, file.to_owned())));
 
             let kind = value(entry, &["type"]).unwrap_or_default();
             remote += usize::from(REMOTE_TYPES.iter().any(|start| kind.starts_with(start)));

@@ -19,6 +19,9 @@ struct Program {
     folders: &'static [&'static str],
     /// A subfolder of such a folder, which isn't empty if there are keys.
     keys: &'static str,
+    /// The subfolder from which a client loads its keystores. `None` if they're only imported from
+    /// this folder.
+    loads: Option<&'static str>,
     /// Where the signing history may be, relative to such a folder or to the home directory.
     histories: &'static [&'static str],
     /// The command that exports the signing history. `FOLDER` stands for the folder that was found.
@@ -30,6 +33,7 @@ const PROGRAMS: [Program; 7] = [
         name: "Lighthouse",
         folders: &[".lighthouse/{network}"],
         keys: "validators",
+        loads: Some("validators"),
         histories: &["validators/slashing_protection.sqlite"],
         export: Some(
             "lighthouse --network {network} account validator slashing-protection export history.json",
@@ -43,6 +47,7 @@ const PROGRAMS: [Program; 7] = [
             "AppData/Local/teku/validator",
         ],
         keys: "key-manager/local",
+        loads: Some("key-manager/local"),
         histories: &["slashprotection", "validator/slashprotection"],
         export: Some("teku slashing-protection export --to=history.json"),
     },
@@ -58,6 +63,7 @@ const PROGRAMS: [Program; 7] = [
             "AppData/Local/Nimbus/{network}",
         ],
         keys: "secrets",
+        loads: Some("validators"),
         histories: &["validators/slashing_protection.sqlite3"],
         export: Some("nimbus_beacon_node slashingdb export history.json --data-dir=FOLDER"),
     },
@@ -65,6 +71,7 @@ const PROGRAMS: [Program; 7] = [
         name: "Lodestar",
         folders: &[".local/share/lodestar/{network}"],
         keys: "keystores",
+        loads: Some("keystores"),
         histories: &["validator-db"],
         export: Some(LODESTAR_EXPORT),
     },
@@ -76,6 +83,7 @@ const PROGRAMS: [Program; 7] = [
             "AppData/Local/Eth2Validators/prysm-wallet-v2",
         ],
         keys: "direct/accounts",
+        loads: Some("direct/accounts"),
         histories: &[
             "direct/validator.db",
             ".eth2/validator.db",
@@ -89,6 +97,7 @@ const PROGRAMS: [Program; 7] = [
         name: "Eth Docker",
         folders: &["eth-docker/.eth"],
         keys: "validator_keys",
+        loads: None,
         histories: &[],
         export: Some("./ethd keys delete all"),
     },
@@ -101,6 +110,7 @@ const PROGRAMS: [Program; 7] = [
             "Downloads/*deposit*/validator_keys",
         ],
         keys: "",
+        loads: None,
         histories: &[],
         export: None,
     },
@@ -113,7 +123,7 @@ const MAX_ENTRIES: usize = 5_000;
 /// Blocks.
 pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
     let mut places = Vec::new();
-    for Program { name, folders, keys, histories, export } in PROGRAMS {
+    for Program { name, folders, keys, histories, export, .. } in PROGRAMS {
         let found = folders
             .iter()
             .flat_map(|pattern| matching(home, &pattern.replace("{network}", network)));
@@ -137,6 +147,24 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
         }
     }
     places
+}
+
+/// Lists the default folders from which validator clients load keystores, for all networks. A
+/// folder is only left out if it's known not to exist.
+pub(super) fn client_key_folders(home: &Path) -> Vec<PathBuf> {
+    let mut folders = Vec::new();
+    for program in PROGRAMS {
+        let Some(loads) = program.loads else { continue };
+        for pattern in program.folders {
+            let parts =
+                pattern.split('/').map(|part| if part.contains("{network}") { "*" } else { part });
+            let found = matching(home, &Vec::from_iter(parts).join("/"));
+            folders.extend(found.iter().filter(|path| !path.is_file()).map(|it| it.join(loads)));
+        }
+    }
+
+    folders.retain(|folder| !matches!(folder.try_exists(), Ok(false)));
+    folders
 }
 
 /// How many folders are searched for a history: the keystore folder and those above it. On Windows,

@@ -13,13 +13,13 @@ use hearth_api::commands::{
     FindKeystoresReply, FindKeystoresRequest, FormingCommands, FormingReply, FormingRequest,
     InviteReply, LeaveFormingRequest, LinkCode, LinkCodeRequest, OpenKeystoresReply,
     OpenKeystoresRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
-    ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReachRequest,
-    SetReadyRequest, TakeSeatRequest,
+    ReadInviteRequest, RemainingKeys, RemainingKeysRequest, ReopenSeatRequest, SaveInviteRequest,
+    SetDefinitionRequest, SetReachRequest, SetReadyRequest, TakeSeatRequest,
 };
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_clients::sufficient_gib;
-use hearth_runtime::run_blocking;
+use hearth_runtime::{absolute, run_blocking};
 use hearth_setup::forming::{FormingHandle, LobbyOrder, link_code};
 use hearth_ssv_owner::CopyWatch;
 use hearth_ssv_owner::committee::CommitteeService;
@@ -78,6 +78,20 @@ impl FormingCommands for FormingHandler {
             reply
         };
         self.forming.open_keystores(&request, check).await
+    }
+
+    async fn remaining_keys(
+        &self,
+        request: RemainingKeysRequest,
+    ) -> Result<RemainingKeys, UiError> {
+        let folder = absolute(&request.folder)?;
+        let home = std::env::home_dir();
+        let search = move || {
+            let found =
+                hearth_cluster::remaining_keys(&folder, &request.validators, home.as_deref());
+            Ok::<_, UiError>(found)
+        };
+        run_blocking(search).await
     }
 
     async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {

@@ -1,0 +1,191 @@
+//! Looks for the keys that an owner says they've removed from their old validator client, just
+//! before those keys are split.
+//!
+//! Nothing is decrypted. An empty result isn't proof, because a client can run on another computer.
+
+use std::path::{Path, PathBuf};
+
+use hearth_model::split::RemainingKeys;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+
+use super::found::Found;
+use super::places::{client_key_folders, history_near};
+use super::{KeyOrder, KeysError};
+
+/// The most entries that each list of the result has.
+const MAX_LISTED: usize = 20;
+
+/// Searches the folder that the keystores were `opened` from. That may only be a copy, so the
+/// clients' default folders in `home` are searched too. Blocks.
+pub fn remaining_keys(
+    opened: &Path,
+    validators: &[ValidatorPubkey],
+    home: Option<&Path>,
+) -> RemainingKeys {
+    let mut remaining = RemainingKeys::default();
+    let defaults = home.map(client_key_folders).unwrap_or_default();
+    for folder in defaults.iter().map(PathBuf::as_path).chain([opened]) {
+        if let Err(error) = search(folder, validators, &mut remaining) {
+            remaining.unchecked.push(error.to_string());
+        }
+    }
+
+    // A client's signing history stays when its keys are deleted. Without one, this is the output
+    // of a deposit tool or a copy, and an empty folder says nothing about the client.
+    if history_near(opened, "").is_none() {
+        remaining.unchecked.push(text!("split.remaining.noClient", folder = opened.display()));
+    }
+
+    for list in [&mut remaining.files, &mut remaining.unchecked] {
+        list.sort();
+        list.dedup();
+        list.truncate(MAX_LISTED);
+    }
+    remaining
+}
+
+fn search(
+    folder: &Path,
+    validators: &[ValidatorPubkey],
+    remaining: &mut RemainingKeys,
+) -> Result<(), KeysError> {
+    let mut found = Found::in_folder(folder, KeyOrder::Any)?;
+
+    // Lighthouse's settings can name a keystore in any folder, or a remote signer.
+    for (validator, settings) in &found.settings.validators {
+        if validators.contains(validator) {
+            remaining.files.push(settings.display().to_string());
+        }
+    }
+
+    // A disabled keystore counts too, because it takes only one setting to make it sign again.
+    for keystore in found.any()? {
+        let path = keystore.file.path.display();
+        match keystore.stated {
+            Some(validator) if validators.contains(&validator) => {
+                remaining.files.push(path.to_string());
+            }
+            Some(_) => {}
+            // Prysm keeps its wallet file even after the last key has been deleted.
+            None => remaining.unchecked.push(text!("split.remaining.sealed", path)),
+        }
+    }
+
+    remaining.unchecked.extend(found.left_out);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use hearth_crypto::SecretKey;
+    use hearth_signer::keystore::{Cost, Password, encrypt};
+
+    use super::super::validator_of;
+    use super::*;
+
+    const LIGHTHOUSE: &str = ".lighthouse/hoodi/validators";
+
+    /// A user's home directory. Key 1 is being split, and key 2 stays with the old client.
+    struct Home(tempfile::TempDir);
+
+    fn key(number: u8) -> SecretKey {
+        SecretKey::from_bytes(&[number; 32]).unwrap()
+    }
+
+    fn keystore(number: u8) -> Vec<u8> {
+        encrypt(&key(number), &Password::new("p"), Cost::Insecure, &mut rand::rng()).unwrap().into()
+    }
+
+    impl Home {
+        /// Has a Lighthouse that only runs key 2.
+        fn new() -> Self {
+            let home = Self(tempfile::tempdir().unwrap());
+            home.write(&format!("{LIGHTHOUSE}/slashing_protection.sqlite"), "");
+            home.write(&format!("{LIGHTHOUSE}/validator_key_cache.json"), r#"{"crypto":{}}"#);
+            home.write(&format!("{LIGHTHOUSE}/0x02/voting-keystore.json"), keystore(2));
+            home
+        }
+
+        fn write(&self, path: &str, content: impl AsRef<[u8]>) {
+            let path = self.0.path().join(path);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, content).unwrap();
+        }
+
+        /// Returns the files and the reasons, with paths that are relative to this directory.
+        fn look(&self, opened: &str) -> [Vec<String>; 2] {
+            let home = self.0.path();
+            let found = remaining_keys(&home.join(opened), &[validator_of(&key(1))], Some(home));
+            let prefix = format!("{}{}", home.display(), std::path::MAIN_SEPARATOR);
+            let relative = |text: &String| text.replace(&prefix, "").replace('\\', "/");
+            [found.files, found.unchecked].map(|list| list.iter().map(relative).collect())
+        }
+    }
+
+    #[test]
+    fn other_validators_and_the_history_may_stay() {
+        assert_eq!(Home::new().look(".lighthouse/hoodi"), [[""; 0], []]);
+    }
+
+    #[test]
+    fn key_is_found_in_the_opened_folder_and_in_each_clients_default_folder() {
+        for path in [
+            ".lighthouse/hoodi/validators/0x01/voting-keystore.json",
+            ".local/share/teku/validator/key-manager/local/01.json",
+            ".local/state/nimbus/hoodi/validators/0x01/keystore.json",
+            "nimbus-eth2/build/data/shared_hoodi_0/validators/0x01/keystore.json",
+            ".local/share/lodestar/hoodi/keystores/0x01/voting-keystore.json",
+            "opened/keystore-m_0.json",
+        ] {
+            let home = Home::new();
+            home.write("opened/slashing_protection.sqlite", "");
+            home.write(path, keystore(1));
+            assert_eq!(home.look("opened"), [vec![path], vec![]]);
+        }
+    }
+
+    #[test]
+    fn backup_in_a_deposit_tools_folder_may_stay() {
+        let home = Home::new();
+        home.write("validator_keys/keystore-m_0.json", keystore(1));
+        assert_eq!(home.look(LIGHTHOUSE), [[""; 0], []]);
+    }
+
+    #[test]
+    fn validator_that_lighthouse_still_lists_is_found_even_if_disabled() {
+        let home = Home::new();
+        let path = format!("{LIGHTHOUSE}/validator_definitions.yml");
+        let pubkey = validator_of(&key(1));
+        home.write(&path, format!("---\n- enabled: false\n  voting_public_key: \"{pubkey}\"\n"));
+        assert_eq!(home.look(LIGHTHOUSE), [vec![path], vec![]]);
+    }
+
+    #[test]
+    fn what_cannot_be_seen_never_counts_as_removed() {
+        let sealed = keystore(1);
+        let mut sealed: serde_json::Value = serde_json::from_slice(&sealed).unwrap();
+        sealed.as_object_mut().unwrap().remove("pubkey");
+
+        for (file, content, opened, reason) in [
+            (
+                "copy/notes.txt",
+                String::new(),
+                "copy",
+                "copy doesn't look like a validator client's",
+            ),
+            ("copy/notes.txt", String::new(), "moved", "cannot read moved"),
+            ("a/keystore-0.json", "{".to_owned(), "a", "a/keystore-0.json: "),
+            ("a/keystore-0.json", sealed.to_string(), "a", "a/keystore-0.json doesn't show which"),
+        ] {
+            let home = Home::new();
+            home.write("a/slashing_protection.sqlite", "");
+            home.write(file, content);
+            let [files, unchecked] = home.look(opened);
+            assert!(files.is_empty(), "{reason}: {files:?}");
+            assert!(unchecked.iter().any(|it| it.starts_with(reason)), "{reason}: {unchecked:?}");
+        }
+    }
+}
