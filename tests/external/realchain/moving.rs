@@ -136,14 +136,14 @@ async fn split(life: &mut Life, owner: &mut Owner) {
     owner.does(&[
         &["press", "Start"],
         &["press", "An existing validator"],
-        &["press", "Run it with friends"],
+        &["press", "Run it in a cluster"],
         &["fill", "Validator index", &SPLIT_VALIDATOR.to_string()],
         &["press", "Next"],
     ]);
     owner.does(&[&["see", "Consolidate"]]);
     owner.picture("ways");
     owner.does(&[
-        &["press", "Find the keystore"],
+        &["press", "Split the key"],
         &["press", "Prysm"],
         &["fill", "Keystore password", PASSWORD],
     ]);
@@ -203,6 +203,9 @@ async fn split(life: &mut Life, owner: &mut Owner) {
     life.row("the removal names the validator, its folder and slashing", is_complete, &step);
     owner.picture("removal");
     owner.does(&[&["press", "I've removed these keys"]]);
+    owner.does(&[&["see", "can't tell whether the keys are gone"]]);
+    owner
+        .does(&[&["tick", "I've checked that no validator client"], &["press", "Continue anyway"]]);
     owner.picture("ready");
     owner.does(&[
         &["see", "slashing-protection-history export"],

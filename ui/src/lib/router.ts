@@ -89,9 +89,14 @@ export type ValidatorsRoute = { name: "validators"; cluster: string | null; find
 
 /**
  * The screen for moving an existing validator into a cluster. `way` is the method that the user has chosen, once
- * they've gone on to plan the cluster.
+ * they've gone on to plan the cluster. `page` is the step before the validator, or the one after a split's keystores.
  */
-export type ExistingRoute = { name: "existing"; validator: string | null; way: "consolidate" | "split" | null };
+export type ExistingRoute = {
+  name: "existing";
+  validator: string | null;
+  way: "consolidate" | "split" | null;
+  page?: "beacon" | "plan";
+};
 
 /** The questions that the user answers after choosing **Start**. */
 const START_QUESTIONS = ["what", "you", "who", "existing"] as const;
@@ -172,7 +177,7 @@ export function parseRoute(hash: string): Route {
   const [path = "", query = ""] = hash.replace(/^#/, "").split("?", 2);
   const parts = path.split("/").filter((part) => part !== "");
   const params = new URLSearchParams(query);
-  const [first, second, third] = parts.map(decode);
+  const [first, second, third, fourth] = parts.map(decode);
 
   // A cluster's page is at `#/clusters/ID/PAGE`, or at `#/PAGE` for the default cluster.
   const page = clusterPage(first === "clusters" ? third : first);
@@ -206,7 +211,10 @@ export function parseRoute(hash: string): Route {
       break;
     case "existing":
       if (second === undefined) return { name: first, validator: null, way: null };
-      if (/^\d{1,19}$/.test(second) && (third === undefined || third === "consolidate" || third === "split"))
+      if (second === "beacon") return { name: first, validator: null, way: null, page: second };
+      if (!/^\d{1,19}$/.test(second)) break;
+      if (third === "split" && fourth === "plan") return { name: first, validator: second, way: third, page: fourth };
+      if (third === undefined || third === "consolidate" || third === "split")
         return { name: first, validator: second, way: third ?? null };
       break;
     case "alerts":
@@ -332,7 +340,7 @@ export function href(route: Route): string {
     case "stake":
       return `#/stake/${encode(route.validator)}`;
     case "existing":
-      return ["#/existing", route.validator, route.way].filter((part) => part !== null).join("/");
+      return ["#/existing", route.validator, route.way, route.page ?? null].filter((part) => part !== null).join("/");
     case "setup":
       return `#/setup/${encode(route.step)}`;
     case "start":

@@ -2,7 +2,9 @@ import { describe, expect, test } from "vitest";
 
 import { LIDO } from "../../../crates/services/api/bindings/api";
 
-import { planUpToMoney, press, skipComputer } from "./setup";
+import { findings } from "./axe";
+import { foldFaults } from "./fold";
+import { CLIENTS, isAt, nameCluster, planUpToMoney, press, runHere, skipComputer } from "./setup";
 import { within, type Window } from "./window";
 
 async function createInvitations({ page }: Window): Promise<void> {
@@ -15,7 +17,101 @@ async function pass(window: Window, seconds: number): Promise<void> {
   for (let second = 0; second < seconds; second += 1) await window.advance(1_000);
 }
 
+/** Goes from the keystore page, with its folder filled in, to the confirmation that the keys are removed. */
+async function splitUpToRemoval(window: Window): Promise<void> {
+  const { page } = window;
+  await page.getByLabel("Keystore password").fill("secret");
+  await press(page, "Open the keystores", "Next");
+  await planUpToMoney(page, "Family");
+  await createInvitations(window);
+  await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
+  await page.keyboard.press("Escape");
+  await pass(window, 8);
+  await press(page, "They match");
+  await pass(window, 14);
+  await press(page, "Remove the keys…");
+  await pass(window, 11);
+  await page.getByLabel("keys removed").fill("keys removed");
+  await press(page, "I've removed these keys");
+}
+
+function currentStep({ page }: Window): Promise<string> {
+  return page.locator("nav [aria-current=step]").evaluate((step) => step.textContent.replace(/\s+/g, " ").trim());
+}
+
 describe("the owner of a validator", () => {
+  test("is asked where the node runs and for a beacon node, and stays in the wizard", () =>
+    within({ at: "/existing", scenario: "new" }, async (window) => {
+      const { page } = window;
+      await runHere(page);
+      await isAt(page, CLIENTS);
+      expect(await currentStep(window)).toBe("1 Ethereum clients");
+      await press(page, "Back");
+      await press(page, /^Run it in a cluster/, "Use it");
+      await pass(window, 1);
+      await isAt(page, "Which validator do you want to move?");
+      expect(await currentStep(window)).toBe("2 Your validator");
+    }));
+
+  test("goes through the steps in order, and back through all of them", () =>
+    within({ at: "/existing", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.getByLabel("Validator index").fill("1234567");
+      await press(page, "Next", /^Split the key/);
+      await page.getByLabel("Keystore password").fill("secret");
+      await press(page, "Open the keystores", "Next");
+      await press(page, "Use my own computers");
+      await page.getByLabel("Name of this computer").fill("laptop");
+      await press(page, "Next");
+      await nameCluster(page, "Family");
+
+      for (const [title, step] of [
+        ["Where should the money go?", "3 Plan"],
+        ["Name your cluster", "3 Plan"],
+        ["Who will run it?", "3 Plan"],
+        ["Validators for the cluster", "2 Your validator"],
+        ["Open your keystores", "2 Your validator"],
+        ["How do you want to move validator 1234567?", "2 Your validator"],
+        ["Which validator do you want to move?", "2 Your validator"],
+      ] as const) {
+        await isAt(page, title);
+        expect([await currentStep(window), await foldFaults(window, undefined)], title).toEqual([step, []]);
+        await press(page, "Back");
+      }
+      await isAt(page, CLIENTS);
+    }));
+
+  test("can continue if the old client's folder can't be checked, but only on purpose", () =>
+    within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("textbox", { name: "Keystore folder" }).fill("/home/sam/prysm");
+      await splitUpToRemoval(window);
+      await page.getByRole("alert").getByText("can't tell whether the keys are gone").waitFor();
+      expect(await page.getByRole("button", { name: "Continue anyway" }).getAttribute("aria-disabled")).toBe("true");
+      await page.getByLabel("I've checked that no validator client").check();
+      await press(page, "Continue anyway", "Start the key ceremony");
+      await isAt(page, "Creating the keys");
+    }));
+
+  test("copies a laptop's folder to the server, and again after removing the keys", () =>
+    within({ at: "/existing/1234567/split", scenario: "server:empty" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("radio", { name: "On this computer" }).check();
+      await page.getByRole("textbox", { name: "Keystore folder" }).fill("~/.lighthouse/hoodi/validators");
+      const command = await page.locator("main code").innerText();
+      expect(command).toContain("scp -r ~/.lighthouse/hoodi/validators scp://");
+      await splitUpToRemoval(window);
+
+      expect(await page.locator("dialog code").innerText()).toBe(command);
+      expect(await window.asked("remaining_keys"), "the copy is still the old one").toBe(0);
+      await press(page, "Check the folder");
+      await page.getByRole("alert").getByText("/home/sam/hearth-keystores/").waitFor();
+      expect(await findings(window)).toEqual([]);
+      await press(page, "Check again", "Start the key ceremony");
+      await pass(window, 9);
+      await page.getByText("Delete ~/hearth-keystores on your server").waitFor();
+    }));
+
   test("is warned about a pool's validator, and has to enter its fee recipient", () =>
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
@@ -36,10 +132,10 @@ describe("the owner of a validator", () => {
   test("splits only the named key, and removes it from the old client in a step of its own", () =>
     within({ at: "/", scenario: "empty" }, async (window) => {
       const { page } = window;
-      await press(page, "Start", /^An existing validator/, /^Run it with friends/);
+      await press(page, "Start", /^An existing validator/, /^Run it in a cluster/);
       await page.getByLabel("Validator index").fill("1234567");
       await page.keyboard.press("Enter");
-      await page.getByRole("button", { name: "Find the keystore" }).click();
+      await page.getByRole("button", { name: /^Split the key/ }).click();
       expect(await window.asked("watch")).toBe(1);
       await page.getByRole("button", { name: "Lighthouse" }).waitFor();
       await page.getByRole("button", { name: "Open the keystores" }).click();
@@ -50,8 +146,8 @@ describe("the owner of a validator", () => {
       expect(await page.getByLabel("Validator 1234567").isChecked()).toBe(true);
       expect(await page.getByLabel("Validator 1234568").isChecked()).toBe(false);
       await page.getByRole("button", { name: "Next" }).click();
-      await page.getByText("The cluster will take over your validator.").waitFor();
       await planUpToMoney(page, "Family");
+      await page.getByText("The cluster will take over your validator.").waitFor();
       await createInvitations(window);
       await page.getByText("Already staked. Never pay for a deposit.").waitFor();
       await window.unfold("Risks");
@@ -77,6 +173,9 @@ describe("the owner of a validator", () => {
       expect(await removed.getAttribute("aria-disabled"), "the phrase is not typed").toBe("true");
       await page.getByLabel("keys removed").fill("keys removed");
       await removed.click();
+      await page.getByRole("alert").getByText("The keys are still there").waitFor();
+      expect(await begin.count(), "a keystore remains").toBe(0);
+      await page.getByRole("button", { name: "Check again" }).click();
 
       await page.getByRole("button", { name: "I'm not ready" }).click();
       await page.getByRole("button", { name: "Remove the keys…" }).waitFor();
@@ -86,9 +185,14 @@ describe("the owner of a validator", () => {
       await page.getByLabel("keys removed").fill("keys removed");
       await removed.click();
 
+      await page.getByText("before you put the keys back in the old client").waitFor();
       expect(await history.inputValue()).toMatch(/slashing_protection\.sqlite$/);
       await history.fill("");
       expect(await begin.getAttribute("aria-disabled"), "no history is chosen").toBe("true");
+      const place = await begin.boundingBox();
+      await page.getByLabel("Continue without the history").check();
+      expect(await begin.boundingBox(), "no other button takes its place").toEqual(place);
+      await page.getByLabel("Continue without the history").uncheck();
       await history.fill("/home/sam/history.json");
       await begin.click();
       await page.getByRole("heading", { name: "Creating the keys" }).waitFor();
@@ -100,7 +204,7 @@ describe("the owner of a validator", () => {
   test("plans a consolidation only with the pasted address, so a mistyped index plans nothing", () =>
     within({ at: "/existing/1234567", scenario: "empty" }, async (window) => {
       const { page } = window;
-      await page.getByRole("button", { name: "Plan the cluster" }).click();
+      await page.getByRole("button", { name: "Consolidate (needs another 32 ETH)" }).click();
       await planUpToMoney(page, "Family");
       const address = page.getByLabel("Withdrawal address");
       expect((await page.innerText("main")) + (await address.inputValue())).not.toContain("1BeAed");

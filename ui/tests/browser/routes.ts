@@ -219,9 +219,12 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "plan", at: "/plan", scenario: "empty" },
   { name: "deposit-lido", at: "/deposit", scenario: "lido", answer: "text=Pay the bond" },
   { name: "plan-cluster", at: "/plan", scenario: "empty", click: "button:has-text('Next')" },
+  { name: "existing-beacon", at: "/existing/beacon", scenario: "server:new" },
   { name: "existing", at: "/existing", scenario: "empty" },
   { name: "existing-ways", at: "/existing/1234567", scenario: "empty" },
   { name: "existing-split", at: "/existing/1234567/split", scenario: "empty" },
+  { name: "existing-copy", at: "/existing/1234567/split", scenario: "server:empty", click: "input[value=app]" },
+  { name: "existing-seats", at: "/existing/1234567/consolidate", scenario: "empty" },
   {
     name: "plan-other-network",
     at: "/plan",

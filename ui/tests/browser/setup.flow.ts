@@ -97,7 +97,7 @@ describe("a person in the guided setup", () => {
     ["/join", ["Join"]],
     ["/plan", ["Start", /^A new validator/, "Next", "Use these seats"]],
     ["/hire/split/operators", ["Start", /^An existing validator/, /^Hand it to professionals/]],
-    ["/existing", ["Start", /^An existing validator/, /^Run it with friends/]],
+    ["/existing", ["Start", /^An existing validator/, /^Run it in a cluster/]],
     ["/move-in", ["Start", /^An existing validator/, /^Move from Charon/]],
     ["/compared", ["Start", /^An existing validator/, /^Just watch it/]],
     ["/ssv-operator", ["Start", /^Other people's validators/]],

@@ -80,6 +80,8 @@ describe("an address", () => {
     [{ name: "plan" }],
     [{ name: "existing", validator: null, way: null }],
     [{ name: "existing", validator: "7", way: "split" }],
+    [{ name: "existing", validator: "7", way: "split", page: "plan" }],
+    [{ name: "existing", validator: null, way: null, page: "beacon" }],
     [{ name: "charter", cluster }],
     [{ name: "deposit", cluster }],
     [{ name: "forming" }],

@@ -1,11 +1,12 @@
 <script lang="ts">
   import { t } from "../../lib/messages";
+  import type { Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { addressIn, isSameAddress } from "../forming/plan";
   import Plan from "../forming/Plan.svelte";
   import { PlanInput } from "../forming/plan-input.svelte";
   import ValidatorFields from "../forming/ValidatorFields.svelte";
-  import ClusterSize from "./ClusterSize.svelte";
+  import SeatsStep from "./SeatsStep.svelte";
 
   /**
    * The form for planning a cluster that an existing validator's stake will be consolidated into.
@@ -13,7 +14,7 @@
    * `knownAddress` is that validator's withdrawal address. It isn't filled in automatically, because a mistyped index
    * would select someone else's validator. The user enters the address, and the two are compared.
    */
-  let { knownAddress }: { knownAddress: string } = $props();
+  let { knownAddress, back }: { knownAddress: string; back: Route } = $props();
 
   const app = useApp();
   const input = new PlanInput(app);
@@ -33,15 +34,17 @@
   }
 </script>
 
-<Plan {input} {terms} asksAddress {addressProblem} sentence={t("existing.consolidate.plan")} onplanned={setReminder}>
-  {#snippet operatorsField()}<ClusterSize {input} />{/snippet}
+<SeatsStep {input} {back}>
+  <Plan {input} {terms} asksAddress {addressProblem} sentence={t("existing.consolidate.plan")} onplanned={setReminder}>
+    {#snippet operatorsField()}<p>{t("plan.seats", { operators: input.operators })}</p>{/snippet}
 
-  {#snippet validatorFields()}
-    <ValidatorFields
-      network={terms.network}
-      asksKind={false}
-      kind="compounding"
-      bind:validators={input.draft.validators}
-    />
-  {/snippet}
-</Plan>
+    {#snippet validatorFields()}
+      <ValidatorFields
+        network={terms.network}
+        asksKind={false}
+        kind="compounding"
+        bind:validators={input.draft.validators}
+      />
+    {/snippet}
+  </Plan>
+</SeatsStep>

@@ -17,7 +17,8 @@
   }: { found: FoundHistory | null; path: string; without: boolean } = $props();
 </script>
 
-{#if !without}
+<!-- The field stays when it isn't needed, so that no other button moves under the pointer. -->
+<fieldset class="stack" disabled={without}>
   <!-- If Hearth can't read the database itself, `export` is the command that exports it to a file. -->
   {#if typeof found?.export === "string"}
     <p>{t("split.export", { program: found.program })} <code class="box">{found.export}</code></p>
@@ -30,10 +31,19 @@
     hint={t("split.historyHint")}
     bind:value={path}
   />
-{/if}
+</fieldset>
 <Confirmation text={t("split.withoutHistory")} bind:checked={without} />
 
 <style>
+  fieldset {
+    min-width: 0;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+  fieldset:disabled :global(input) {
+    text-decoration: line-through;
+  }
   p {
     overflow-wrap: anywhere;
   }

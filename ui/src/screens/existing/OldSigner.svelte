@@ -8,6 +8,7 @@
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
   import { seatName } from "../forming/words";
+  import { isServerCopy, PRIVATE_FOLDER } from "./server-copy";
 
   /**
    * Tells the organizer what to do after their validator key has been split, given that their old validator client
@@ -31,6 +32,7 @@
 
 <ol class="stack gap-2">
   <li><strong>{t("split.step.stop")}</strong></li>
+  {#if isServerCopy(forming.keys_to_remove?.folder)}<li>{t("split.step.copy", { folder: PRIVATE_FOLDER })}</li>{/if}
   <li>{t("split.step.others")}</li>
   <li>{t("split.step.wait")}</li>
   <li>{t("split.step.backup")}</li>

@@ -6,6 +6,8 @@
   import Notice from "../../components/Notice.svelte";
   import TypedPhrase from "../../components/TypedPhrase.svelte";
   import { t } from "../../lib/messages";
+  import RemovalCheck from "./RemovalCheck.svelte";
+  import { isServerCopy } from "./server-copy";
 
   /**
    * A dialog that guides the user through removing their keys from the old validator client before the keys are split.
@@ -15,6 +17,7 @@
     pubkeys,
     keys,
     after,
+    checks = true,
     onremoved,
     onclose,
   }: {
@@ -24,6 +27,8 @@
     keys: KeysToRemove | undefined;
     /** Text that explains what to do after the removal. */
     after: string;
+    /** Whether to look for the keys afterward. Turn this off if the split still has to read them from the folder. */
+    checks?: boolean;
     onremoved: () => void;
     onclose: () => void;
   } = $props();
@@ -35,23 +40,36 @@
       return { term, value: pubkey, mono: true, copy: pubkey };
     }),
   );
-  const folderFacts = $derived(keys === undefined ? [] : [{ term: t("split.remove.folder"), value: keys.folder }]);
+  // The user has to remove the keys from the original folder, not from the server's copy.
+  const folderFacts = $derived(
+    keys === undefined || isServerCopy(keys.folder) ? [] : [{ term: t("split.remove.folder"), value: keys.folder }],
+  );
+  let isChecking = $state(false);
+
+  function confirm(): void {
+    if (checks) isChecking = true;
+    else onremoved();
+  }
 </script>
 
-<Dialog title={t("split.remove.title")} {onclose}>
-  <div class="stack">
-    <Notice tone="warning"><p>{t("split.remove.slashing")}</p></Notice>
-    {#if pubkeys.length === 0}<p><strong>{t("split.remove.all")}</strong></p>{/if}
-    <Facts facts={[...validatorFacts, ...folderFacts]} />
-    <ol>
-      <li>{t("split.remove.copy")}</li>
-      <li>{t("split.remove.delete")} {t("split.remove.cache")}</li>
-      <li>{t("split.remove.check")}</li>
-    </ol>
-    <p>{after}</p>
-    <TypedPhrase phrase={t("split.remove.phrase")} act={t("split.remove.done")} busy={false} onact={onremoved} />
-  </div>
-</Dialog>
+{#if isChecking}
+  <RemovalCheck {pubkeys} folder={keys?.folder} onpassed={onremoved} {onclose} />
+{:else}
+  <Dialog title={t("split.remove.title")} {onclose}>
+    <div class="stack">
+      <Notice tone="warning"><p>{t("split.remove.slashing")}</p></Notice>
+      {#if pubkeys.length === 0}<p><strong>{t("split.remove.all")}</strong></p>{/if}
+      <Facts facts={[...validatorFacts, ...folderFacts]} />
+      <ol>
+        <li>{t("split.remove.copy")}</li>
+        <li>{t("split.remove.delete")} {t("split.remove.cache")}</li>
+        <li>{t("split.remove.check")}</li>
+      </ol>
+      <p>{after}</p>
+      <TypedPhrase phrase={t("split.remove.phrase")} act={t("split.remove.done")} busy={false} onact={confirm} />
+    </div>
+  </Dialog>
+{/if}
 
 <style>
   ol {

@@ -1,10 +1,11 @@
 <script lang="ts">
-  import { count } from "../../lib/messages";
+  import { count, t } from "../../lib/messages";
+  import type { Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { lidoOf } from "../forming/plan";
   import Plan from "../forming/Plan.svelte";
   import { PlanInput } from "../forming/plan-input.svelte";
-  import ClusterSize from "./ClusterSize.svelte";
+  import SeatsStep from "./SeatsStep.svelte";
 
   /**
    * The form for planning a cluster that takes over existing validators by splitting their keys. `split` lists their
@@ -16,7 +17,8 @@
     address,
     compounding,
     needsFeeRecipient,
-  }: { split: string[]; address: string; compounding: boolean; needsFeeRecipient: boolean } = $props();
+    back,
+  }: { split: string[]; address: string; compounding: boolean; needsFeeRecipient: boolean; back: Route } = $props();
 
   const input = new PlanInput(useApp());
   const lido = $derived(lidoOf(address));
@@ -31,6 +33,8 @@
   });
 </script>
 
-<Plan {input} {terms} asksAddress={false} sentence={count("split.planned", split.length)}>
-  {#snippet operatorsField()}<ClusterSize {input} />{/snippet}
-</Plan>
+<SeatsStep {input} {back}>
+  <Plan {input} {terms} asksAddress={false} sentence={count("split.planned", split.length)}>
+    {#snippet operatorsField()}<p>{t("plan.seats", { operators: input.operators })}</p>{/snippet}
+  </Plan>
+</SeatsStep>

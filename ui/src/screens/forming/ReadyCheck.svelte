@@ -144,7 +144,7 @@
   <RemoveKeys
     pubkeys={splitOf(forming.plan)}
     keys={forming.keys_to_remove}
-    after={`${t("split.remove.stop")} ${t("split.neverAgain")}`}
+    after={t("split.remove.stop")}
     onremoved={() => (removal = "done")}
     onclose={() => (removal = "due")}
   />

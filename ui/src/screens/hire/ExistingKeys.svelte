@@ -186,6 +186,7 @@
   <RemoveKeys
     {...toRemove}
     after={t("ssv.existing.afterRemoval")}
+    checks={false}
     onremoved={confirmRemoval}
     onclose={() => (toRemove = null)}
   />

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { tick } from "svelte";
+  import { tick, type Snippet } from "svelte";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -16,15 +16,23 @@
   import BeaconChoice from "../node/BeaconChoice.svelte";
   import StackHelp from "../node/StackHelp.svelte";
   import ClientsProgress from "./ClientsProgress.svelte";
-  import Continue from "./Continue.svelte";
   import Later from "./Later.svelte";
   import { screenAfter } from "./path";
   import Question from "./Question.svelte";
+
+  type Props = {
+    sentence?: string;
+    /** Replaces going to the setup's next step. */
+    onfinish?: () => void;
+    /** Replaces the button that skips this step. */
+    leave?: Snippet;
+  };
 
   /**
    * The setup step that gets the node its Ethereum clients. It first searches this computer for a beacon node on the
    * cluster's network. If there isn't one, it offers to install clients.
    */
+  let { sentence = t("setup.clientsText"), onfinish, leave = later }: Props = $props();
   const app = useApp();
   const { node, newCluster } = app;
   const search = new Query(app.backend, "find_beacons");
@@ -55,7 +63,8 @@
   });
 
   function finish(): void {
-    app.router.go(screenAfter("clients", app));
+    if (onfinish === undefined) app.router.go(screenAfter("clients", app));
+    else onfinish();
   }
 
   /** Makes this the preferred beacon node, and goes to the next step. */
@@ -86,7 +95,7 @@
   }
 </script>
 
-<Question title={t("setup.clients")} sentence={way === "install" ? undefined : t("setup.clientsText")}>
+<Question title={t("setup.clients")} sentence={way === "install" ? undefined : sentence}>
   <div class="stack gap-4" bind:this={content}>
     {#if clients !== null}
       <Card>
@@ -96,7 +105,10 @@
           <p><a href={href(CLIENTS_TAB)}>{t("ownClients.open")}</a></p>
         </div>
       </Card>
-      <div><Continue step="clients" /></div>
+      <div class="buttons">
+        <Button kind="first" onclick={finish}>{t("forming.goThere")}</Button>
+        {#if leave !== later}{@render leave()}{/if}
+      </div>
     {:else if way === "own" || (hasBeacon && way === "default")}
       <BeaconChoice
         bind:this={beaconChoice}
@@ -114,7 +126,7 @@
           >
             {t("setup.offer")}
           </Button>{/if}
-        <Later step="clients" />
+        {@render leave()}
       </div>
     {:else if isSearching && way === "default"}
       <Skeleton />
@@ -166,6 +178,8 @@
   </div>
 </Question>
 
+{#snippet later()}<Later step="clients" />{/snippet}
+
 {#snippet otherWays()}
   <Button
     kind="quiet"
@@ -175,5 +189,5 @@
   >
     {t("setup.ownBeacon")}
   </Button>
-  <Later step="clients" />
+  {@render leave()}
 {/snippet}

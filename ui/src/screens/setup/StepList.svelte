@@ -1,11 +1,13 @@
 <script lang="ts">
-  import type { SetupStep, SetupStepKind, SetupView } from "$api";
+  import type { SetupStepKind, SetupView } from "$api";
 
   import { names } from "../../lib/format";
   import { t } from "../../lib/messages";
-  import { href } from "../../lib/router";
+  import { href, type Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { routeOfStep } from "../../model/setup";
+  import { wizardStep, wizardSteps, type ListedStep } from "../existing/steps";
+  import { splitOf } from "../forming/plan";
   import ClientsProgress from "./ClientsProgress.svelte";
   import { pageOf } from "./path";
 
@@ -15,32 +17,46 @@
     current = setup.next,
     onlyDue = false,
   }: { setup: SetupView; current?: SetupStepKind | null; onlyDue?: boolean } = $props();
-  const { node, newCluster } = useApp();
-  const shown = $derived(setup.steps.filter(({ state }) => !onlyDue || state !== "done"));
+  const { node, newCluster, router } = useApp();
+  /** The current step of the wizard for an existing validator, until its plan has been saved. */
+  const inWizard = $derived(router.route.name === "existing" ? wizardStep(router.route) : null);
+  const currentKind = $derived(inWizard ?? current);
+  const steps = $derived.by((): ListedStep[] => {
+    const { route } = router;
+    if (route.name === "existing")
+      return wizardSteps(setup.steps, { hasValidator: inWizard === "plan", needsDeposit: route.way === "consolidate" });
+
+    const { forming } = newCluster;
+    const splitsOwnKeys = forming?.me === 1 && splitOf(forming.plan).length > 0;
+    return splitsOwnKeys ? wizardSteps(setup.steps, { hasValidator: true, needsDeposit: false }) : setup.steps;
+  });
+  const shown = $derived(steps.filter(({ state }) => !onlyDue || state !== "done"));
   // Until the node knows the chain's state, it can't tell whether a restored cluster already has its deposit.
   const isChainUnknown = $derived(node.cluster(setup.cluster ?? "")?.stage === "unknown");
   const hasBegun = $derived(node.hasClusters || newCluster.unfinished !== null || setup.committee === true);
 
-  /** Whether to show a step as a link. A step in the state "later" needs an earlier step first. */
-  function canOpen({ kind, state }: SetupStep): boolean {
-    if (!hasBegun) return false;
-    const hasPage = pageOf(kind) !== null && routeOfStep(kind, setup).name !== "committee";
-    if (hasPage) return state !== "later" || setup.cluster !== null;
-    return state !== "done" && state !== "later";
+  /** The screen that a step links to, if any. A step in the state "later" needs an earlier step first. */
+  function linkOf({ kind, state }: ListedStep): Route | null {
+    if (!hasBegun || kind === "validator") return null;
+    const route = routeOfStep(kind, setup);
+    const hasPage = pageOf(kind) !== null && route.name !== "committee";
+    const canOpen = hasPage ? state !== "later" || setup.cluster !== null : state !== "done" && state !== "later";
+    return canOpen ? route : null;
   }
 </script>
 
 <ol class:long={setup.committee} aria-label={t("steps.label")}>
   {#each shown as step, index (step.kind)}
     {@const { kind, state, title, waiting_for: awaitedOperators } = step}
-    <li class={state} aria-current={kind === current ? "step" : undefined}>
+    {@const link = linkOf(step)}
+    <li class={state} aria-current={kind === currentKind ? "step" : undefined}>
       <span class="mark" aria-hidden="true">{state === "done" ? "✓" : index + 1}</span>
       <div>
-        {#if canOpen(step)}<a href={href(routeOfStep(kind, setup))}>{title}</a>{:else}{title}{/if}
+        {#if link !== null}<a href={href(link)}>{title}</a>{:else}{title}{/if}
         {#if state === "done"}<span class="aside">{t("ceremony.done")}</span>{/if}
         {#if state === "skipped"}<span class="small muted">{t("setup.skipped")}</span>{/if}
         {#if kind === "deposit" && isChainUnknown}<p class="small muted">{t("setup.depositUnknown")}</p>
-        {:else if state === "running" && kind !== current}<p class="small muted">{t("setup.running")}</p>{/if}
+        {:else if state === "running" && kind !== currentKind}<p class="small muted">{t("setup.running")}</p>{/if}
         {#if kind === "clients"}<ClientsProgress />{/if}
         {#if awaitedOperators.length > 0 && !node.stale}
           <p class="small muted">{t("setup.waitsFor", { names: names(awaitedOperators) })}</p>

@@ -14,6 +14,7 @@ import { takersIn } from "./seats";
 const FRAMED_ROUTES: readonly Route["name"][] = [
   "start",
   "plan",
+  "existing",
   "committee-plan",
   "definition",
   "join",
@@ -27,9 +28,7 @@ const FRAMED_ROUTES: readonly Route["name"][] = [
 
 /** Whether the current screen is a setup step, and so has the ring next to it. */
 export function isFramed(app: App): boolean {
-  const { route } = app.router;
-  if (asksPlace(app) || isConnecting(app)) return true;
-  return route.name === "existing" ? route.way !== null : FRAMED_ROUTES.includes(route.name);
+  return asksPlace(app) || isConnecting(app) || FRAMED_ROUTES.includes(app.router.route.name);
 }
 
 /** Whether the current screen has to wait until the user has finished connecting to a server. */

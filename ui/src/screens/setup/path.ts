@@ -8,6 +8,7 @@ import type { App } from "../../model/app.svelte";
 import { currentStep } from "../../model/committee.svelte";
 import { changeIn } from "../../model/key-shares";
 import { setupOf } from "../../model/setup";
+import { wizardStep } from "../existing/steps";
 
 /** The steps that prepare this computer. They come after the plan, which determines the clients' network. */
 const COMPUTER_STEPS: readonly SetupStepKind[] = ["clients", "boot", "phone"];
@@ -39,7 +40,7 @@ export function pageOf(step: string): SetupPage | null {
 /**
  * The screens that begin a setup. Joining isn't listed, because an invitation asks where the node runs on its own page.
  */
-const STARTING_ROUTES: readonly Route["name"][] = ["plan", "definition", "bring-back", "move-in"];
+const STARTING_ROUTES: readonly Route["name"][] = ["plan", "existing", "definition", "bring-back", "move-in"];
 
 /** Whether to ask where the node should run before showing the current screen. */
 export function asksPlace({ place, router: { route } }: App): boolean {
@@ -64,11 +65,10 @@ export function shownStep({ router, node, newCluster, committee, place }: App): 
   const isBeforeSteps = place.needsAnswer && (route.name === "join" || STARTING_ROUTES.includes(route.name));
   if (isBeforeSteps || node.hasClusters) return null;
   if (route.name === "start" && route.question === "you") return "name";
+  if (route.name === "existing") return wizardStep(route) === "clients" ? "clients" : "plan";
 
   const choosesSeats = route.name === "start" && route.question === "who";
-  const isPlanning =
-    route.name === "existing" ? route.way !== null : PLANNING_ROUTES.includes(route.name) || choosesSeats;
-  if (!isPlanning) return null;
+  if (!PLANNING_ROUTES.includes(route.name) && !choosesSeats) return null;
   return newCluster.asksName ? "name" : "plan";
 }
 
