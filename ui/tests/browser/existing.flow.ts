@@ -81,6 +81,26 @@ describe("the owner of a validator", () => {
       await isAt(page, CLIENTS);
     }));
 
+  test("sees the fee recipient next to the words of a split of three, and no warning about a first deposit", () =>
+    within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.getByLabel("Keystore password").fill("secret");
+      await press(page, "Open the keystores", "Next");
+      await page.getByRole("radio", { name: "3", exact: true }).check();
+      await planUpToMoney(page, "Family");
+      await press(page, "Next");
+      expect(await page.innerText("main")).not.toContain("first deposit");
+      await press(page, "Save the plan");
+      await skipComputer(page);
+      await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
+      await page.keyboard.press("Escape");
+      await pass(window, 8);
+
+      const answer = await page.getByRole("button", { name: "They match" }).boundingBox();
+      const fees = await page.locator("dt:has-text('Fee recipient') + dd").boundingBox();
+      expect((fees?.y ?? Infinity) + (fees?.height ?? 0)).toBeLessThan(answer?.y ?? 0);
+    }));
+
   test("can continue if the old client's folder can't be checked, but only on purpose", () =>
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
