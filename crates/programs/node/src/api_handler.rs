@@ -151,6 +151,7 @@ impl ApiHandler {
             publisher: node.publisher(),
             updates: node.upkeep.updates.clone(),
             restart: node.upkeep.restart.clone(),
+            settings: node.settings().clone(),
             stop_node: node.base.stopped_by_owner.clone(),
         };
 

@@ -1,5 +1,6 @@
 //! Commands to update, restart and stop the node.
 
+use hearth_api::absence::RestartChoice;
 use hearth_api::commands::{
     DutyUnderWay, NodeView, ProgramCommands, RestartReply, RestartRequest, StopReply, StopRequest,
     UpdateRequest, UpdatesView,
@@ -7,6 +8,7 @@ use hearth_api::commands::{
 use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_obol_node::LAST_DUTY_TIMEOUT;
+use hearth_settings::SettingsHandle;
 use hearth_status::{Publisher, describe_stop_effect};
 use hearth_text::text;
 use tokio_util::sync::CancellationToken;
@@ -20,6 +22,7 @@ pub(super) struct ProgramHandler {
     pub(super) updates: Option<UpdatesHandle>,
     /// `None` if the binary can't restart the node.
     pub(super) restart: Option<RestartHandle>,
+    pub(super) settings: SettingsHandle,
     /// Cancelling this stops the node.
     pub(super) stop_node: CancellationToken,
 }
@@ -33,6 +36,10 @@ impl ProgramCommands for ProgramHandler {
     }
 
     async fn restart(&self, request: RestartRequest) -> Result<RestartReply, UiError> {
+        if matches!(request.choice, RestartChoice::Now | RestartChoice::WhenSafe) {
+            ensure_settings_load(&self.settings).await?;
+        }
+
         match &self.restart {
             Some(restart) => restart.choose(request.choice).await,
             None => Err(UiError {
@@ -59,6 +66,15 @@ impl ProgramCommands for ProgramHandler {
     }
 }
 
+/// Refuses a restart that the node wouldn't come back from, because its settings file is invalid.
+async fn ensure_settings_load(settings: &SettingsHandle) -> Result<(), UiError> {
+    settings.show().await.map(drop).map_err(|error| UiError {
+        message: text!("restart.invalidSettings.message"),
+        remedy: text!("restart.invalidSettings.remedy"),
+        ..error
+    })
+}
+
 /// Returns a duty of the current slot that hasn't finished yet. A cluster's `strip` lists its
 /// latest duties.
 fn duty_under_way(view: &NodeView) -> Option<DutyUnderWay> {
@@ -68,4 +84,23 @@ fn duty_under_way(view: &NodeView) -> Option<DutyUnderWay> {
         .flat_map(|cluster| &cluster.strip)
         .find(|duty| duty.mark == Mark::Waiting && Some(duty.slot) == view.slot)?;
     Some(DutyUnderWay { slot: duty.slot, kind: duty.kind })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_settings::Settings;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn restart_is_refused_while_the_settings_file_is_invalid() {
+        let folder = tempfile::tempdir().unwrap();
+        let settings = SettingsHandle::new(folder.path(), Settings::default());
+        assert_eq!(ensure_settings_load(&settings).await, Ok(()));
+
+        std::fs::write(settings.file(), "nickname = \"Maya\"\nbeacon-nodes = [\n").unwrap();
+        let error = ensure_settings_load(&settings).await.unwrap_err();
+        assert!(error.message.starts_with("The node wasn't restarted"), "{error:?}");
+        assert!(error.details.is_some_and(|details| details.contains("settings.toml")));
+    }
 }
