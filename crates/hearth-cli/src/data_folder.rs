@@ -125,11 +125,21 @@ pub(crate) fn start_command(directory: &Path) -> String {
 /// The command that starts a node for a user who has no cluster yet. `given` is `--data-dir`.
 /// Without it, a new node goes where the service will find it.
 pub(crate) fn first_start_command(given: Option<&Path>) -> String {
+    start_command(&first_node_folder(given))
+}
+
+/// Like [`first_start_command`], but the command restores a backup.
+pub(crate) fn first_restore_command(given: Option<&Path>) -> String {
+    let directory = output::argument(&absolute(&first_node_folder(given)));
+    format!("hearth backup restore FILE --data-dir {directory}")
+}
+
+fn first_node_folder(given: Option<&Path>) -> PathBuf {
     let default = existing_default();
     match (given, service_folder()) {
-        (Some(given), _) => start_command(given),
-        (None, Some(usual)) if default.is_vacant() => start_command(&usual),
-        (None, _) => start_command(&default.directory),
+        (Some(given), _) => given.to_owned(),
+        (None, Some(usual)) if default.is_vacant() => usual,
+        (None, _) => default.directory.clone(),
     }
 }
 

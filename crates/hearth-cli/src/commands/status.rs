@@ -221,9 +221,20 @@ fn text(view: &NodeView, detail: Detail, now_ms: u64) -> String {
     if !view.beacons.is_empty() && (is_verbose || !view.beacons.iter().all(is_working)) {
         lines.push("\nBeacon nodes".into());
         lines.extend(view.beacons.iter().map(beacon_line));
+        if view.beacons.iter().any(may_have_wrong_address) {
+            lines.push(format!("  To correct an address: {}", to_do::SET_BEACON_NODE));
+        }
     }
     lines.extend(alert_section(view, now_ms));
     lines.join("\n")
+}
+
+/// Whether a typo in a beacon node's address would explain its state.
+const fn may_have_wrong_address(beacon: &BeaconView) -> bool {
+    matches!(
+        beacon.state,
+        BeaconState::Silent | BeaconState::UnexpectedResponse | BeaconState::OtherNetwork
+    )
 }
 
 /// Says why a cluster didn't load.
@@ -685,6 +696,7 @@ mod tests {
         for problem in ["clock -240 ms", "4  offline", "--misses", "not responding", "no answer"] {
             assert!(broken.contains(problem), "`{problem}` is missing from:\n{broken}");
         }
+        assert!(broken.contains("To correct an address: hearth config set beacon-nodes URL"));
 
         let mut view = view();
         view.beacons[0].state = BeaconState::Ready;

@@ -9,6 +9,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::{StatusRequest, StopReply, StopRequest};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::view::Mode;
+use hearth_monitor::lifetime::Service;
 
 use crate::data_folder::start_command;
 use crate::node::{NodeArguments, mention_running_nodes, run_node_command};
@@ -77,7 +78,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
 
         if !arguments.node.json {
-            let start = start_command(&folder);
+            let service = Service::for_data_folder(&folder).await;
+            let start = service.start_command().unwrap_or_else(|| start_command(&folder));
             output::line(if has_keeper {
                 let until = if arguments.temporary { "until" } else { "even if" };
                 format!(
@@ -86,6 +88,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 )
             } else if may_be_undone {
                 format!("Stopped, unless something restarts it. To start it again, run `{start}`.")
+            } else if service == Service::On && !arguments.temporary {
+                format!("Stopped. It stays off after a reboot. To start it again, run `{start}`.")
             } else {
                 format!("Stopped. To start it again, run `{start}`.")
             });

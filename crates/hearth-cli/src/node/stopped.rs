@@ -10,8 +10,8 @@ use hearth_monitor::lifetime::{Service, StopReason, stop_reason};
 use hearth_text::text;
 
 use crate::data_folder::{
-    KnownNode, MisplacedNode, absolute, display_path, first_start_command, has_node, other_nodes,
-    retry_with, start_command, status_command,
+    KnownNode, MisplacedNode, absolute, display_path, first_restore_command, first_start_command,
+    has_node, other_nodes, retry_with, start_command, status_command,
 };
 use crate::node::{NodeArguments, log_file};
 use crate::{container, output};
@@ -83,7 +83,7 @@ fn enclosing_node(folder: &Path) -> Option<PathBuf> {
 /// The error for a node that has run before, or that the service should be running.
 fn stopped(error: UiError, node: &NodeArguments, service: Service) -> UiError {
     let folder = node.socket_folder();
-    let start = start_command(&folder);
+    let start = service.start_command().unwrap_or_else(|| start_command(&folder));
     let remedy = match stop_reason(&folder) {
         Some(StopReason::Export) => text!("error.stopped.exported"),
         None if service == Service::On => text!("error.stopped.service", start),
@@ -140,8 +140,11 @@ fn missing(
     }
 
     let start = first_start_command(node.data_dir.as_deref());
+    let restore = first_restore_command(node.data_dir.as_deref());
     let remedy = format!(
-        "If you already have a node, add --data-dir with its directory.\n  Start the node: {start}"
+        "If you already have a node, add --data-dir with its directory.\n  \
+         Start the node: {start}\n  \
+         Or, to move a node here from another computer: {restore}"
     );
     UiError { remedy, details: None, ..error }
 }
@@ -212,6 +215,7 @@ mod tests {
         let remedy =
             |others: &[KnownNode]| missing(not_running(), &node, others, status_command).remedy;
         assert!(remedy(&[]).contains(&start_command(Path::new("typo"))));
+        assert!(remedy(&[]).contains("hearth backup restore FILE --data-dir "));
 
         for is_running in [true, false] {
             let remedy = remedy(&[known("/srv/node", is_running)]);

@@ -37,10 +37,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         if connected.is_err()
             && let Err(error) = Settings::load(&arguments.node.folder())
         {
-            output::stderr_line(format!(
-                "Your node can't start with its settings: {}",
-                output::plain(&error.to_string())
-            ));
+            let reason = Vec::from_iter(error.to_string().lines().map(output::plain)).join("\n");
+            output::stderr_line(format!("Your node can't start with its settings: {reason}"));
         }
 
         let mut node = connected?;

@@ -12,7 +12,7 @@ use crate::commands::config::settings::skip_command;
 use crate::node::NodeArguments;
 use crate::{container, data_folder, invocation};
 
-const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
+pub(super) const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
 
 /// Lists the open tasks and the next setup step. `complete` adds the data directory to a command.
 pub(crate) fn lines(

@@ -102,6 +102,13 @@ impl Service {
             .then(|| format!("sudo journalctl -e -u {}", quote(System::Linux, &unit_name())))
     }
 
+    /// The command that starts the service under systemd, if it's on. Unlike `hearth run`, it also
+    /// works where only an administrator may start a service.
+    pub fn start_command(self) -> Option<String> {
+        (self == Self::On && System::THIS == System::Linux)
+            .then(|| format!("sudo systemctl start {}", quote(System::Linux, &unit_name())))
+    }
+
     /// The commands that enable the service under systemd, if it's off. The service's node then
     /// replaces the one that is running.
     pub fn enable_command(self) -> Option<String> {
