@@ -57,7 +57,10 @@ async fn recorded_programs_receive_each_alert_with_its_kind_or_else_as_text() {
         let keys = BTreeSet::from_iter(alerts.iter().map(Alert::key));
         assert_eq!(keys.len(), sent.len(), "each alert has a notification of its own: {received}");
         for (sent, received) in sent.iter().zip(alerts) {
-            if known.iter().any(|kind| kind["code"] == sent.kind.code()) {
+            // It shares its code with the alert about an unknown fork. An older program couldn't
+            // tell the two apart, and they can be raised together.
+            let is_provisional = matches!(sent.kind, AlertKind::NewRules { provisional: true, .. });
+            if !is_provisional && known.iter().any(|kind| kind["code"] == sent.kind.code()) {
                 assert_eq!(received, *sent);
             } else {
                 assert!(can_read(&old, "AlertKind", &json!(received.kind)), "{:?}", received.kind);
@@ -91,7 +94,13 @@ fn alert_of_each_kind() -> Vec<Alert> {
         });
         serde_json::from_value(alert).unwrap()
     };
-    examples(&present_types(), "AlertKind").into_iter().map(alert).collect()
+    let mut kinds = examples(&present_types(), "AlertKind");
+
+    // The example of `new_rules` is about a provisional fork, so add one about an unknown fork.
+    let mut unknown_fork = kinds.iter().find(|kind| kind["code"] == "new_rules").unwrap().clone();
+    unknown_fork["provisional"] = json!(false);
+    kinds.push(unknown_fork);
+    kinds.into_iter().map(alert).collect()
 }
 
 /// Gives the kinds of alerts in a [`sample`] their fields, because the node translates only whole
