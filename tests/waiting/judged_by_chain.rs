@@ -48,10 +48,15 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
     assert!(!cluster.log(1).contains("rejected message"), "an honest operator is blamed");
 
     // A beacon node accepts the next payload, so only the chain shows that it's lost.
-    let alert = format!("The block in slot {lost} is on the chain");
+    // The alert only names the latest such block, and a busy machine may lose another one.
+    let event = format!("block lost its payload slot={lost}\n");
+    let alert = "is on the chain, but its execution payload isn't";
     cluster
         .until("the alert about the lost payload", |cluster| {
-            (1..=3).all(|number| cluster.ask(number, &["alerts"]).contains(&alert))
+            (1..=3).all(|number| {
+                cluster.log(number).contains(&event)
+                    && cluster.ask(number, &["alerts"]).contains(alert)
+            })
         })
         .await;
     let duties = cluster.ask(1, &["duties", "--limit", "100"]);
