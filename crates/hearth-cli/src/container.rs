@@ -21,7 +21,6 @@ use hearth_home::folder::{CLUSTERS, OPERATOR, parent_data_directory};
 use hearth_monitor::lifetime::{StopReason, stop_reason};
 use hearth_text::text;
 
-use crate::data_folder::start_command;
 use crate::installation::{absolute, state_folder};
 use crate::output;
 use crate::service::{MAX_WAIT, block_on, has_options, responds};
@@ -99,8 +98,9 @@ impl Keeper {
         Self { path, requests }
     }
 
-    /// Waits until the owner starts the node. Returns `false` if the container is stopped first.
-    pub(crate) fn wait_for_start(&self, folder: &Path) -> anyhow::Result<bool> {
+    /// Waits until the owner starts the node with `command`. Returns `false` if the container is
+    /// stopped first.
+    pub(crate) fn wait_for_start(&self, folder: &Path, command: &str) -> anyhow::Result<bool> {
         let failure =
             || format!("the node stays stopped, because {} is unusable", self.path.display());
         let requests = match &self.requests {
@@ -113,7 +113,7 @@ impl Keeper {
         let requested = async {
             let remedy = match stop_reason(folder) {
                 Some(StopReason::Export) => text!("error.stopped.exported"),
-                _ => format!("to start it, run this in the container: {}", start_command(folder)),
+                _ => format!("to start it, run this in the container: {command}"),
             };
             tracing::info!(%remedy, "node is stopped, container keeps running");
             while !requests.metadata().is_ok_and(|file| file.len() > 0) {

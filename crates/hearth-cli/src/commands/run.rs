@@ -29,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 use crate::commands::internal::signer::signer_program;
 use crate::container::Keeper;
 use crate::data_folder::{
-    data_folder, log_misplaced_node, new_folder, no_cluster, refuse_unrelated,
+    data_folder, log_misplaced_node, new_folder, no_cluster, refuse_unrelated, start_command,
 };
 use crate::given::{FreeText, path, socket};
 use crate::installation::{export_state_dir, installation};
@@ -204,7 +204,9 @@ fn run_in_container(arguments: &Arguments, data_dir: &Path) -> anyhow::Result<Ex
             stop_signal = control.stop.clone();
             run_node(arguments, data_dir, start, control)
         })?;
-        if stop_signal.is_cancelled() || !keeper.wait_for_start(data_dir)? {
+        if stop_signal.is_cancelled()
+            || !keeper.wait_for_start(data_dir, &start_command(data_dir))?
+        {
             return Ok(code);
         }
         start.is_automatic = false;
