@@ -167,7 +167,7 @@ async fn take_seat(app: &AppSession) {
 
 /// Switches to the laptop's empty node, which starts again, and back to the server.
 async fn visits_the_laptop_and_returns(app: &AppSession) {
-    app.wait_for_text("Waiting for you").await;
+    app.wait_for("//nav//button[contains(., 'Waiting for you')]").await;
     let tooltip = async || app.setup.desktop().tooltip().await;
     let names_server = async || tooltip().await.filter(|it| it.contains("maya@cupboard: "));
     app.expect("the server in the tray", names_server).await;

@@ -19,7 +19,7 @@
   nav {
     display: flex;
     flex-direction: column;
-    gap: var(--space-5);
+    gap: var(--space-3);
     width: var(--sidebar);
     padding: var(--space-4) var(--space-2) var(--space-4) var(--space-5);
     border-inline-end: 1px solid var(--border);
