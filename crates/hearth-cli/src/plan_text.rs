@@ -5,6 +5,7 @@ use std::fmt;
 use hearth_api::earnings::{Coin, REAL_MONEY_WARNING};
 use hearth_api::forming::{AddressShare, ClusterPlan, PlannedMember, PlannedStake};
 use hearth_api::lido::Lido;
+use hearth_text::text;
 use hearth_types::Quorum;
 use hearth_types::typed::{PayeeAddress, Prefixed};
 
@@ -14,6 +15,16 @@ const LIDO_WARNING: &str = "Lido makes the deposits, so never make one yourself.
      days. Hearth alerts you when that happens, as long as you've configured an execution client. The wallet that \
      registers at Lido owns the whole bond and all rewards, so use a Safe if you share them. Poor performance earns \
      strikes, which can cost part of the bond.";
+
+/// Shown to the organizer with the invitation links.
+pub(crate) const LINK_REVEALS_IP: &str =
+    "Anyone with an invitation link can see your node's IP address, even if you use a relay.";
+
+/// Shown before an operator takes a seat.
+pub(crate) const SEAT_REVEALS_IP: &str =
+    "The other operators can see your node's IP address, even if you use a relay.";
+pub(crate) const SSV_SEAT_REVEALS_IP: &str =
+    "The other operators, and any node on SSV Network, can see your node's IP address.";
 
 /// A plan's facts and warnings, formatted for the terminal. `Display` prints both.
 pub(crate) struct PlanText {
@@ -97,8 +108,15 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
 
     let money_warning = if *real_money { REAL_MONEY_WARNING } else { None };
     let lido_warning = lido_of(withdrawal_address).map(|_| LIDO_WARNING);
-    let warnings =
-        [money_warning, lido_warning, threshold_warning.as_deref(), address_warning.as_deref()];
+    // A change of operators doesn't decide whether the validator is distributed.
+    let izar_warning = if effect.is_empty() { Some(text!("stake.warning.izar")) } else { None };
+    let warnings = [
+        money_warning,
+        lido_warning,
+        threshold_warning.as_deref(),
+        address_warning.as_deref(),
+        izar_warning.as_deref(),
+    ];
     PlanText {
         facts: lines.join("\n"),
         warnings: warnings.into_iter().flatten().map(plain).collect(),
@@ -131,6 +149,13 @@ pub(crate) fn lido_of(address: &str) -> Option<Lido> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_new_cluster_warns_of_izar() {
+        let plan = ClusterPlan { operators: 4, threshold: 3, ..ClusterPlan::default() };
+        assert!(plan_text(&plan, &[]).to_string().contains("Izar"));
+        assert!(!plan_text(&plan, &["Sam leaves.".to_owned()]).to_string().contains("Izar"));
+    }
 
     #[test]
     fn terminal_shows_every_warning_of_a_plan() {

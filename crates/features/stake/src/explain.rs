@@ -27,6 +27,8 @@ pub(crate) struct Explanation {
     /// All facts as sentences, for clients that show no confirmation dialog.
     pub(crate) effects: Vec<String>,
     pub(crate) warnings: Vec<String>,
+    /// See [`Self::add_plan_risk`].
+    plan_risks: Vec<String>,
     /// The content of the confirmation dialog. [`Self::into_reply`] adds `warnings` to it.
     pub(crate) sheet: TransactionSheet,
 }
@@ -42,6 +44,13 @@ impl Explanation {
     pub(crate) fn add_background(&mut self, sentences: String) {
         self.sheet.background.push(sentences.clone());
         self.effects.push(sentences);
+    }
+
+    /// Adds a risk that leaves nothing to check now. The app lists it before the dialog, which may
+    /// therefore collapse it. Clients without a dialog get it as a warning.
+    pub(crate) fn add_plan_risk(&mut self, sentences: String) {
+        self.sheet.background.push(sentences.clone());
+        self.plan_risks.push(sentences);
     }
 
     /// Adds a validator's whole key, so that the owner can compare it. The dialog has its own.
@@ -60,8 +69,9 @@ impl Explanation {
 
     /// Builds the reply that asks the owner to confirm. It doesn't contain the transaction yet.
     pub(crate) fn into_reply(self, hash: Root) -> PrepareStakeReply {
-        let Self { effects, warnings, mut sheet } = self;
+        let Self { effects, mut warnings, plan_risks, mut sheet } = self;
         sheet.warnings = [warnings.clone(), sheet.warnings].concat();
+        warnings.extend(plan_risks);
         let title = sheet.title.clone();
         let sheet = Some(Box::new(sheet));
         PrepareStakeReply {
@@ -208,7 +218,7 @@ pub(crate) fn explain_effects(subject: Subject, state: &ChainState) -> Explanati
         background: explanation.sheet.background,
         ..sheet::for_transaction(title, subject, state)
     };
-    Explanation { effects: explanation.effects, warnings, sheet }
+    Explanation { effects: explanation.effects, warnings, plan_risks: Vec::new(), sheet }
 }
 
 /// Warns if adding this much stake takes the validator past the custody threshold or the maximum
@@ -234,6 +244,7 @@ pub(crate) fn explain_unchecked_exit(checked: &CheckedTransaction) -> Explanatio
     let mut explanation = Explanation {
         effects: vec![text!("stake.effect.blindExit", validator)],
         warnings: vec![text!("stake.warning.blind")],
+        plan_risks: Vec::new(),
         sheet: sheet::for_unchecked_exit(&validator, checked.sender),
     };
     explanation.add_caution(text!("stake.effect.penalties"));

@@ -188,7 +188,7 @@ impl Payment {
 
         // As drafted, the Izar fork would end distributed validators.
         if self.due.is_first_deposit() {
-            explanation.warnings.push(text!("stake.warning.izar"));
+            explanation.add_plan_risk(text!("stake.warning.izar"));
         }
 
         if self.hides_address {
@@ -199,13 +199,17 @@ impl Payment {
 
     /// Adds what depends on the payment method: the parties, and the totals of a deposit file.
     fn explain_method(&self, explanation: &mut Explanation, state: &ChainState) {
-        let Explanation { effects, warnings, sheet } = explanation;
+        let Explanation { effects, warnings, sheet, .. } = explanation;
         sheet.to.address =
             self.due.call.as_ref().ok().map(|(contract, _)| checksum_address(contract));
 
         match &self.way {
             PaymentMethod::Transaction(checked, form) => {
-                sheet.from.address = checked.sender.as_ref().map(checksum_address);
+                // The node can't know whether the withdrawal address is the reader's wallet.
+                if let Some(sender) = &checked.sender {
+                    let address = Some(checksum_address(sender));
+                    sheet.from = SheetParty { name: text!("sheet.withdrawalAddress"), address };
+                }
                 effects.push(explain_sender(checked));
                 if *form == SenderForm::Safe {
                     explanation.add_caution(text!("controller.request.safe"));

@@ -272,6 +272,17 @@ fn sheet_warns_of_a_safe_elsewhere_only_if_the_address_does_not_send() {
 }
 
 #[test]
+fn sheet_never_calls_the_withdrawal_address_the_wallet_of_its_reader() {
+    for (proof, name, has_address) in
+        [(AddressProof::Sender, "Withdrawal address", true), (pasted(), "Your wallet", false)]
+    {
+        let payment = Payment::new(rest(Controller::Account), None, Some(&proof)).unwrap();
+        let from = payment.explain(&hoodi()).sheet.from;
+        assert_eq!((from.name.as_str(), from.address.is_some()), (name, has_address));
+    }
+}
+
+#[test]
 fn only_the_first_deposit_warns_of_izar() {
     for (answer, is_warned) in [(Answer::Nothing, true), (Answer::FirstIsFinal, false)] {
         for file_for in [None, LAUNCHPAD] {
@@ -280,8 +291,10 @@ fn only_the_first_deposit_warns_of_izar() {
             let payment = Payment::new(verdict, file_for, Some(&pasted())).unwrap();
             let reply = payment.explain(&state(answer).unwrap()).into_reply(payment.hash());
 
-            // The command line prints the first list, and the app shows the second.
-            for warnings in [reply.warnings, reply.sheet.unwrap().warnings] {
+            // The command line prints the first list. The dialog has the second in its details.
+            let sheet = reply.sheet.unwrap();
+            assert!(!sheet.warnings.concat().contains("EIP-8530"), "{sheet:?}");
+            for warnings in [reply.warnings, sheet.background] {
                 assert_eq!(
                     warnings.concat().contains("EIP-8530"),
                     is_warned,

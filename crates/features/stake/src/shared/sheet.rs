@@ -154,8 +154,8 @@ impl ConfirmationBuilder<'_> {
         let sheet = TransactionSheet {
             amount: Some(wei.format_eth()),
             permanent: true,
-            warnings: vec![state.plan().risk_warning(), text!("stake.warning.izar")],
-            background: vec![text!("shared.background.ownWallet")],
+            warnings: vec![state.plan().risk_warning()],
+            background: vec![text!("shared.background.ownWallet"), text!("stake.warning.izar")],
             ..TransactionSheet::new(title, text!("shared.effect.pay"), wallet, self.safe())
         };
 
@@ -184,8 +184,8 @@ impl ConfirmationBuilder<'_> {
         let mut reply = self.describe_proposal(review, title);
         let threshold = self.session.state().plan().threshold();
         reply.sheet.duration = text!("shared.duration.signed", threshold);
-        reply.sheet.background =
-            vec![text!("shared.background.signature"), text!("shared.background.hardware")];
+        reply.sheet.background.push(text!("shared.background.signature"));
+        reply.sheet.background.push(text!("shared.background.hardware"));
         if matches!(review.proposal.action, Action::Distribute { .. }) {
             reply.sheet.background.push(text!("shared.background.delegatecall"));
         }
@@ -269,9 +269,12 @@ impl ConfirmationBuilder<'_> {
             warnings.push(text!("shared.caution.exitUnconfirmed"));
             warnings.extend(reason.as_ref().map(ToString::to_string));
         }
-        // As drafted, the Izar fork would end distributed validators.
+
+        // As drafted, the Izar fork would end distributed validators. Each member has read that
+        // before contributing.
+        let mut background = Vec::new();
         if matches!(action, Action::Deposit { amount } if *amount == FIRST_DEPOSIT) {
-            warnings.push(text!("stake.warning.izar"));
+            background.push(text!("stake.warning.izar"));
         }
 
         let (from, to) = self.parties(review);
@@ -284,6 +287,7 @@ impl ConfirmationBuilder<'_> {
             },
             permanent: review.kind != ProposalKind::Cancel,
             warnings,
+            background,
             ..TransactionSheet::new(title, self.effect(review), from, to)
         };
         PrepareSharedReply {

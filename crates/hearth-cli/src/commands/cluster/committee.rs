@@ -353,6 +353,15 @@ mod tests {
     }
 
     #[test]
+    fn owner_and_friend_learn_who_sees_their_ip_address() {
+        let mut planned = committee("Maya");
+        assert!(!text::checklist(&planned).contains("IP address"));
+        planned.seats[1].link = Some("hearth://join/4/abc".into());
+        assert!(text::checklist(&planned).contains("link can see your node's IP address"));
+        assert!(text::invitation("Sam", &planned.terms).contains("any node on SSV Network"));
+    }
+
+    #[test]
     fn heard_words_confirm_only_the_seat_that_has_all_of_them() {
         for (heard, expected) in [
             ("oak river", Some(2)),

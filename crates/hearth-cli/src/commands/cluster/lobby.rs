@@ -31,7 +31,7 @@ use super::{cancel, committee, setup};
 use crate::commands::validator::stake::address::mention;
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
-use crate::plan_text::{lido_of, plan_text};
+use crate::plan_text::{SEAT_REVEALS_IP, lido_of, plan_text};
 use crate::prompt::ask_to_confirm;
 
 /// Options of `hearth cluster create`.
@@ -412,7 +412,7 @@ fn preview(invite: &InviteReply, view: &NodeView) -> String {
     let plan = match &invite.committee {
         Some(terms) => committee::text::invitation(&invite.organizer, terms),
         None => format!(
-            "{} has invited you to {what}.\n\n{}",
+            "{} has invited you to {what}.\n\n{}\n\n{SEAT_REVEALS_IP}",
             output::plain(&invite.organizer),
             plan_text(&invite.plan, &leaving)
         ),
@@ -488,6 +488,7 @@ mod tests {
             };
             let shown = preview(&invite, &view);
             assert!(shown.contains("Sam is leaving."), "{shown}");
+            assert!(shown.contains("operators can see your node's IP address"), "{shown}");
             assert_eq!(shown.contains("No beacon node is ready"), !is_warned);
             assert_eq!(
                 shown.contains("Your beacon node is on mainnet, but this cluster needs hoodi."),

@@ -13,6 +13,7 @@ use super::setup::{self, Setup, SetupChoice, is_organizer};
 use crate::failure::CodedError;
 use crate::node::{NodeArguments, run_node_command};
 use crate::output::{self, print_json};
+use crate::plan_text::LINK_REVEALS_IP;
 use crate::prompt::ask_to_confirm;
 
 /// Options of `hearth cluster reopen`.
@@ -87,6 +88,7 @@ async fn reopen_in_lobby(
     let mut seats = reply.forming.iter().flat_map(|forming| &forming.seats);
     match seats.find(|seat| seat.number == number && seat.link.is_some()) {
         Some(seat) => {
+            output::line(LINK_REVEALS_IP);
             output::verbatim(invitation(seat));
             output::line("\nTo see who joins, and compare the words: hearth cluster continue");
         }

@@ -45,7 +45,7 @@ fn outage_alert_warns_against_starting_the_old_client() {
         .into_iter()
         .find(|alert| alert.kind.code() == "not_signing")
         .unwrap();
-    assert!(alert.text.contains("Don't start your old validator client"), "{}", alert.text);
+    assert!(alert.text.contains("Don't start the validator in another client"), "{}", alert.text);
 }
 
 /// The result of a duty comes a slot after its quorum, which has ended the wait by then.

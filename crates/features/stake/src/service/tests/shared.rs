@@ -183,8 +183,11 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_th
 }
 
 #[tokio::test]
-async fn contribution_and_first_deposit_warn_of_izar() {
-    let warns = |reply: &PrepareSharedReply| reply.sheet.warnings.concat().contains("EIP-8530");
+async fn contribution_and_first_deposit_have_izar_in_their_details() {
+    let has_izar = |sentences: &[String]| sentences.concat().contains("EIP-8530");
+    let warns = |reply: &PrepareSharedReply| {
+        has_izar(&reply.sheet.background) && !has_izar(&reply.sheet.warnings)
+    };
     let all = Members::new(false).await;
     all.open_payments().await;
     for node in &all.nodes {

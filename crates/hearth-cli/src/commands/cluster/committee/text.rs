@@ -12,12 +12,15 @@ use hearth_api::setup::{SetupStep, SetupStepState};
 use crate::commands::doctor::reach;
 use crate::output;
 use crate::output::plain;
-use crate::plan_text::lido_of;
+use crate::plan_text::{LINK_REVEALS_IP, SSV_SEAT_REVEALS_IP, lido_of};
 
 /// The plan, the state of each step, and the command to run next.
 pub(super) fn checklist(committee: &Committee) -> String {
     let mut parts =
         vec![summary(committee), Vec::from_iter(committee.steps.iter().map(step)).join("\n")];
+    if committee.seats.iter().any(|seat| seat.link.is_some()) {
+        parts.push(LINK_REVEALS_IP.to_owned());
+    }
     for seat in &committee.seats {
         if let Some(link) = &seat.link {
             parts.push(format!(
@@ -62,7 +65,7 @@ pub(crate) fn invitation(owner: &str, invited: &CommitteeTerms) -> String {
         "{} has invited you to a cluster of {} operators, including {}.\n\n\
          {}\n\nYour computer will become a private SSV operator that charges no fee. You don't deposit \
          anything, but you pay gas for two transactions from your own wallet. Your execution client must \
-         keep all historical event logs.",
+         keep all historical event logs.\n\n{SSV_SEAT_REVEALS_IP}",
         plain(owner),
         invited.seats.len(),
         output::counted(professionals, "professional"),

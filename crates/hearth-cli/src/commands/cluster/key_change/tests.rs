@@ -81,6 +81,13 @@ fn organizer_learns_why_there_are_no_invitations() {
 }
 
 #[test]
+fn organizer_learns_who_sees_the_ip_address_before_the_links() {
+    let shown = text(&inviting(1, ReachWay::Entered));
+    let (before_links, _) = shown.split_once("hearth://").unwrap();
+    assert!(before_links.contains("invitation link can see your node's IP address"), "{shown}");
+}
+
+#[test]
 fn scripts_get_the_invitations_in_a_line_of_json() {
     let line = json_line(&inviting(1, ReachWay::Entered)).unwrap();
     assert!(!line.contains('\n'));

@@ -15,7 +15,7 @@ use crate::commands::cluster::setup::is_organizer;
 use crate::commands::cluster::{charon_seat, old_client};
 use crate::commands::doctor::reach;
 use crate::output::{self, plain};
-use crate::plan_text::{PlanText, lido_of, plan_text};
+use crate::plan_text::{LINK_REVEALS_IP, PlanText, SEAT_REVEALS_IP, lido_of, plan_text};
 
 /// Shown to a new operator after [`announcement`], which says what their node will share.
 const TURN_OFF: &str = "To turn this off later, run `hearth config set explain-duties never` and `hearth config privacy --stop all`.";
@@ -193,7 +193,8 @@ fn problem(forming: &Forming) -> Option<String> {
 
 fn awaited_definition(forming: &Forming) -> String {
     format!(
-        "Your node is waiting for a cluster definition that includes this node record (ENR):\n\
+        "{SEAT_REVEALS_IP}\n\n\
+         Your node is waiting for a cluster definition that includes this node record (ENR):\n\
          {}\n\nOnce you have it, press Ctrl-C and run: hearth cluster join --definition FILE",
         plain(forming.record.as_deref().unwrap_or_default())
     )
@@ -218,6 +219,7 @@ fn invitations(forming: &Forming, now_ms: u64) -> Vec<Block> {
         return blocks;
     }
 
+    blocks.push(Block::Own(format!("{LINK_REVEALS_IP}\n")));
     blocks
         .push(Block::Verbatim(format!("Send each operator their own invitation.\n{HOW_TO_JOIN}")));
     if forming.change.is_some() {
