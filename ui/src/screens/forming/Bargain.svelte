@@ -9,8 +9,9 @@
 
   /**
    * Tells someone who has been invited to a cluster what they need, what they get and what they risk by taking a seat.
+   * `isOwn` is set if the seat is for another of the organizer's own computers.
    */
-  let { invite }: { invite: InviteReply } = $props();
+  let { invite, isOwn = false }: { invite: InviteReply; isOwn?: boolean } = $props();
 
   const { plan, committee, disk_bytes: disk } = $derived(invite);
 </script>
@@ -24,6 +25,7 @@
   <dt>{t("join.get")}</dt>
   <dd>
     {t(plan.real_money ? "join.share" : "join.testnetShare", { network: plan.network })}
+    {#if !isOwn}{t("join.unpaid")}{/if}
     {#if severalAddresses(plan).length === 0}
       {t("join.owner")}
       <span class="address"><HexValue value={plan.withdrawal_address} /></span>

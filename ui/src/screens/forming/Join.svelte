@@ -218,7 +218,7 @@
 
 {#snippet newcomerFacts(invite: InviteReply)}
   {#if shared === undefined}
-    <Bargain {invite} />
+    <Bargain {invite} isOwn={app.ownComputers.count > 1} />
   {:else}
     <InvitedStake {invite} {shared} {wallet} />
   {/if}
