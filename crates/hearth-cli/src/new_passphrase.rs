@@ -29,6 +29,8 @@ pub(crate) fn choose(
         return Ok(passphrase);
     }
 
+    output::stderr_line(format!("If you run several seats, give each one its own {noun}."));
+
     // Ask again after a mistake. Otherwise the user may type their next attempt into the shell.
     loop {
         let passphrase = read(&question)?;
