@@ -93,6 +93,8 @@ pub(crate) async fn rpc(
         }
         "app_start_practice" => start_practice(&app, parse(request)?).await?,
         "app_leave_practice" => leave_practice(&app, parse(request)?),
+        // A server could draw a QR code of any link, so the node isn't asked.
+        "link_code" => return Ok(json!(hearth_api::qr_code::draw(&parse(request)?)?)),
         "app_quit" => app.exit(0),
         "app_restart" => app.request_restart(),
         _ => {

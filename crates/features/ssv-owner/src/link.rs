@@ -41,7 +41,6 @@ pub use friend_link::FriendLink;
 pub use hearth_lobby::committee::{Holder, LinkTerms};
 use hearth_runtime::TaskMonitor;
 use hearth_settings::SettingsHandle;
-pub use hearth_setup::forming::link_code;
 pub use hearth_ssv_client::{Carrier, Carriers};
 pub use local_operator::{LocalOperator, own_carrier};
 pub use message::Statement;

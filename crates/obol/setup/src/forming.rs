@@ -59,7 +59,6 @@ use keystores::{Keystores, OpenedFolder, OpenedKeys, pick_keys};
 use lobby::Lobby;
 use plan_refusal::PlanRefusal;
 pub use requests::{ChangeRequests, requests_change};
-pub use show::link_code;
 pub use split_guard::{CheckedSplit, SplitChecks};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;

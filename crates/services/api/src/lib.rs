@@ -65,6 +65,7 @@
 //! ```text
 //! seats.rs              what follows from the choice of operators
 //! forming.rs            a cluster that is being formed
+//! qr_code.rs            QR codes of invitations and other links
 //! reach.rs              how the other operators reach this node in the meantime
 //! rehearsal.rs          messages between the app and a practice run
 //! committee.rs          setting up an SSV committee of home and professional operators
@@ -131,6 +132,7 @@ pub mod payment;
 pub mod performance;
 pub mod progress;
 pub mod publish;
+pub mod qr_code;
 pub mod reach;
 pub mod rehearsal;
 pub mod restart;

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use hearth_api::committee::{Committee, CommitteeSeat};
 use hearth_api::error::UiError;
 use hearth_api::forming::OwnSeat;
+use hearth_api::qr_code::link_code;
 use hearth_api::seats::SeatKind;
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_ssv::OperatorId;
@@ -15,7 +16,7 @@ use super::clients::HomeClients;
 use super::facts::{ClaimedSeat, Facts, Friend, FriendStatus, OwnKey, Owner, OwnerProgress, Words};
 use super::plan::{Milestone, Plan};
 use super::{CommitteeHost, terms};
-use crate::link::{FriendLink, OwnerLink, SeatedFriend, link_code};
+use crate::link::{FriendLink, OwnerLink, SeatedFriend};
 use crate::refusal::Refusal;
 use crate::tasks::named_network;
 

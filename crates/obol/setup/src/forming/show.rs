@@ -2,14 +2,14 @@
 //! stage, the plan, and the state of each operator's seat.
 
 use hearth_api::forming::{
-    AddressShare, ClusterChangeView, ClusterPlan, Forming, FormingSeat, FormingStage, LinkCode,
-    SeatCheck, SeatCheckKind,
+    AddressShare, ClusterChangeView, ClusterPlan, Forming, FormingSeat, FormingStage, SeatCheck,
+    SeatCheckKind,
 };
+use hearth_api::qr_code::link_code;
 use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState, SplitTerms};
 use hearth_obol::cluster::weak_threshold;
 use hearth_publisher::publisher_value;
 use hearth_types::{Network, Networks, Threshold, ValidatorPubkey};
-use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;
 use super::lobby_version::decode_version;
@@ -218,26 +218,6 @@ pub(super) fn hex(bytes: &[u8]) -> String {
     format!("0x{}", hex::encode(bytes))
 }
 
-/// Creates the QR code of a link as an SVG path of its dark modules.
-pub fn link_code(link: &str) -> Option<LinkCode> {
-    let code = QrCode::with_error_correction_level(link, EcLevel::L).ok()?;
-    let size = code.width();
-    let colors = code.to_colors();
-
-    let mut path = String::new();
-    for (y, row) in colors.chunks(size).enumerate() {
-        let mut x = 0;
-        for run in row.chunk_by(|one, other| one == other) {
-            let length = run.len();
-            if run.first() == Some(&qrcode::Color::Dark) {
-                path.push_str(&format!("M{x} {y}h{length}v1h-{length}z"));
-            }
-            x += length;
-        }
-    }
-    Some(LinkCode { size: count(size), path })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -246,21 +226,5 @@ mod tests {
     fn web_address_contains_the_invitation() {
         let page = page_link("https://hearth.example/join", "hearth://join/1/aB-_9").unwrap();
         assert_eq!(page, "https://hearth.example/join#1.aB-_9");
-    }
-
-    #[test]
-    fn qr_code_contains_all_dark_modules() {
-        let link = format!("hearth://join/1/{}", "a".repeat(600));
-        let LinkCode { size, path } = link_code(&link).unwrap();
-        let dark = QrCode::with_error_correction_level(&link, EcLevel::L).unwrap();
-        let dark =
-            dark.to_colors().into_iter().filter(|color| *color == qrcode::Color::Dark).count();
-        let drawn: usize = path
-            .split('M')
-            .skip(1)
-            .map(|run| run.split(['h', 'v']).nth(1).unwrap().parse::<usize>().unwrap())
-            .sum();
-        assert_eq!((drawn, size >= 21), (dark, true));
-        assert_eq!(link_code(&"a".repeat(5_000)), None);
     }
 }

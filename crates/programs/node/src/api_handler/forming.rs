@@ -20,12 +20,11 @@ use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_clients::sufficient_gib;
 use hearth_runtime::{absolute, run_blocking};
-use hearth_setup::forming::{FormingHandle, LobbyOrder, link_code};
+use hearth_setup::forming::{FormingHandle, LobbyOrder};
 use hearth_ssv_owner::CopyWatch;
 use hearth_ssv_owner::committee::CommitteeService;
 use hearth_stake::StakeService;
 use hearth_status::Publisher;
-use hearth_text::text;
 
 use crate::cluster_handles::ClusterHandles;
 use crate::stake::StakeHost;
@@ -143,7 +142,7 @@ impl FormingCommands for FormingHandler {
     }
 
     async fn link_code(&self, request: LinkCodeRequest) -> Result<LinkCode, UiError> {
-        link_code(&request.link).ok_or_else(|| UiError::value_refused(text!("linkCode.tooLong")))
+        hearth_api::qr_code::draw(&request)
     }
 
     async fn read_change(&self, request: ReadChangeRequest) -> Result<InviteReply, UiError> {
