@@ -110,6 +110,7 @@ fn about() -> AboutNote {
             country: text("Germany"),
             managed: Vec::new(),
         },
+        beacon_fingerprints: Vec::new(),
         connection: text("Home"),
         wake: Some(WakeAddress { address: "maya@example.org".into(), utc_offset_minutes: -210 }),
         destroyed: vec![OTHER_LOCK],

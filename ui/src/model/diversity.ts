@@ -16,6 +16,7 @@ import { operatorName } from "./words";
 
 /** Every part that operators can have in common, in the order of the table. */
 export const PARTS = [
+  "beacon_node",
   "consensus_client",
   "execution_client",
   "provider",

@@ -17,7 +17,7 @@ test("the question proposes only what the node knows and does not tell yet", asy
   cluster.asksDisclosure = true;
   const model = new DisclosureModel(new FakeBackend(world, new HeldClock()), cluster.id);
   await model.load();
-  expect(proposed(model.lines)).toHaveLength(12);
+  expect(proposed(model.lines)).toHaveLength(13);
   await model.change([
     { fact: "country", told: true, value: "DE" },
     { fact: "disk", told: true, value: null },

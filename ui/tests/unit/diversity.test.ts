@@ -27,8 +27,9 @@ describe("the table of parts", () => {
 
   test("lets the owner type in only what no node measures or reports", () => {
     const fixed = (seat: typeof maya): string[] => PARTS.filter((on) => !canDescribe(seat, on));
-    expect(fixed(tomas)).toEqual(["connection", "node_program"]);
+    expect(fixed(tomas)).toEqual(["beacon_node", "connection", "node_program"]);
     expect(fixed(maya)).toEqual([
+      "beacon_node",
       "consensus_client",
       "execution_client",
       "provider",
@@ -41,6 +42,7 @@ describe("the table of parts", () => {
       { on: "consensus_client", values: ["Nimbus", null], source: "reported" },
     ];
     expect(fixed({ ...maya, dependencies: known }), "neighbors in a network, and a gap").toEqual([
+      "beacon_node",
       "connection",
       "node_program",
     ]);
@@ -61,7 +63,7 @@ describe("the table of parts", () => {
   test("calls only judged parts safe, a risk or unknown", () => {
     const diversity = { ...cluster.diversity, safe: ["provider"] satisfies Dependency[] };
     const verdicts = PARTS.map((on) => verdictOf({ ...cluster, diversity }, on));
-    expect(verdicts).toEqual(["risk", "unknown", "safe", "unknown", null, null, null, null]);
+    expect(verdicts).toEqual(["unknown", "risk", "unknown", "safe", "unknown", null, null, null, null]);
   });
 });
 

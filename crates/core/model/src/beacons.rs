@@ -21,6 +21,10 @@ pub struct BeaconView {
     /// The execution client behind this beacon node. Not every beacon node reports this.
     #[serde(default)]
     pub execution_client: Option<String>,
+    /// The beacon node's ID in Ethereum's peer-to-peer network. It never leaves the node, because
+    /// anyone could look up its IP address.
+    #[serde(skip)]
+    pub peer_id: Option<String>,
     /// Whether the beacon node is usable, and if not, why.
     pub state: BeaconState,
     /// What answered, if the state is `unexpected_response`.

@@ -19,6 +19,8 @@ pub enum NodeFact {
     ConsensusClient,
     /// The execution clients behind the node's beacon nodes.
     ExecutionClient,
+    /// A fingerprint of each beacon node, which shows whether operators use the same one.
+    BeaconFingerprints,
     /// The software that signs with the key shares.
     Signer,
     /// Operating system.
@@ -53,9 +55,10 @@ pub enum NodeFact {
 
 impl NodeFact {
     /// All facts, in display order.
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::ConsensusClient,
         Self::ExecutionClient,
+        Self::BeaconFingerprints,
         Self::Signer,
         Self::System,
         Self::Provider,
@@ -78,6 +81,7 @@ impl NodeFact {
         match self {
             Self::ConsensusClient => "consensus_client",
             Self::ExecutionClient => "execution_client",
+            Self::BeaconFingerprints => "beacon_fingerprints",
             Self::Signer => "signer",
             Self::System => "system",
             Self::Provider => "provider",

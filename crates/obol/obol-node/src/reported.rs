@@ -22,6 +22,7 @@ pub(crate) fn fact_title(fact: NodeFact) -> String {
     match fact {
         NodeFact::ConsensusClient => text!("fact.consensusClient"),
         NodeFact::ExecutionClient => text!("fact.executionClient"),
+        NodeFact::BeaconFingerprints => text!("fact.beaconFingerprints"),
         NodeFact::Signer => text!("fact.signer"),
         NodeFact::System => text!("fact.system"),
         NodeFact::Provider => text!("fact.provider"),

@@ -139,6 +139,7 @@ mod tests {
             url: url.clone(),
             version: version.map(str::to_owned),
             execution_client: None,
+            peer_id: None,
             reachable: version.is_some(),
             synced: false,
             network_ok,

@@ -29,7 +29,7 @@ export const GLOAS_NETWORKS = ["mainnet", "hoodi", "sepolia"];
 
 export const TYPED_FACTS: readonly NodeFact[] = ["provider", "country", "connection", "wake"];
 export const CONDITION_FACTS: readonly NodeFact[] = ["program", "alerts", "checks", "beacon_nodes", "disk", "backup", "unseen"];
-export const JUDGED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "connection"];
+export const JUDGED_PARTS: readonly Dependency[] = ["beacon_node", "execution_client", "consensus_client", "provider", "connection"];
 export const TYPED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "signer", "system", "country"];
 export const ALERT_SUBJECT: readonly string[] = ["code", "seat", "url", "channel", "folder", "at", "from", "owner", "operators", "operator", "provisional"];
 
@@ -1461,7 +1461,7 @@ export type Delivery = {
   /** Why it failed; `None` if it succeeded. */
   error: string | null, };
 
-export type Dependency = "execution_client" | "consensus_client" | "provider" | "connection" | "node_program" | "signer" | "system" | "country";
+export type Dependency = "beacon_node" | "execution_client" | "consensus_client" | "provider" | "connection" | "node_program" | "signer" | "system" | "country";
 
 export type DependencySource = "measured" | "reported" | "owner";
 
@@ -2676,7 +2676,7 @@ export type NodeCondition = {
  * this. */
   newest_fork_ms?: number, };
 
-export type NodeFact = "consensus_client" | "execution_client" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "builders" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
+export type NodeFact = "consensus_client" | "execution_client" | "beacon_fingerprints" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "builders" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
 
 export type NodeIncidents = {
   /** The latest unexpected exit; `None` if there was none in the last hour. */

@@ -17,6 +17,8 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Dependency {
+    /// The beacon nodes themselves, which several operators may use together.
+    BeaconNode,
     /// The execution client behind the operator's beacon nodes.
     ExecutionClient,
     /// The consensus client that the operator's beacon nodes run.
@@ -37,7 +39,8 @@ pub enum Dependency {
 
 impl Dependency {
     /// All of them.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
+        Self::BeaconNode,
         Self::ExecutionClient,
         Self::ConsensusClient,
         Self::Provider,
@@ -50,12 +53,18 @@ impl Dependency {
 
     /// The dependencies that the verdict covers. The others, such as the operating system, are left
     /// out because many operators can't avoid sharing them.
-    pub const JUDGED: [Self; 4] =
-        [Self::ExecutionClient, Self::ConsensusClient, Self::Provider, Self::Connection];
+    pub const JUDGED: [Self; 5] = [
+        Self::BeaconNode,
+        Self::ExecutionClient,
+        Self::ConsensusClient,
+        Self::Provider,
+        Self::Connection,
+    ];
 
     /// Name in commands, metrics and JSON.
     pub const fn name(self) -> &'static str {
         match self {
+            Self::BeaconNode => "beacon_node",
             Self::ExecutionClient => "execution_client",
             Self::ConsensusClient => "consensus_client",
             Self::Provider => "provider",
@@ -67,15 +76,19 @@ impl Dependency {
         }
     }
 
-    /// Whether this is an Ethereum client. A client can follow the wrong chain, and an operator can
-    /// have several.
+    /// Whether this can follow the wrong chain. An operator has one for each beacon node.
+    pub const fn follows_chain(self) -> bool {
+        self.is_client() || matches!(self, Self::BeaconNode)
+    }
+
+    /// Whether this is an Ethereum client.
     pub const fn is_client(self) -> bool {
         matches!(self, Self::ExecutionClient | Self::ConsensusClient)
     }
 
     /// Whether the node's owner can enter this by hand. The node detects the others automatically.
     pub const fn is_typed(self) -> bool {
-        !matches!(self, Self::Connection | Self::NodeProgram)
+        !matches!(self, Self::BeaconNode | Self::Connection | Self::NodeProgram)
     }
 }
 

@@ -211,6 +211,7 @@ mod tests {
             url: "http://localhost".into(),
             version: None,
             execution_client: None,
+            peer_id: None,
             state,
             head_slot: Some(Slot::new(u64::MAX)),
             latency_ms: None,

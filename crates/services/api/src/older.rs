@@ -44,6 +44,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 23, field: "state", name: "unexpected_response", closest: "silent" },
     Variant { level: 24, field: "kind", name: "vanished", closest: "unknown" },
     Variant { level: 26, field: "stage", name: "unfunded", closest: "pending" },
+    Variant { level: 27, field: "on", name: "beacon_node", closest: "consensus_client" },
 ];
 
 /// The API level from which a troubleshooting step can link to the forced exit. Older clients are
@@ -58,7 +59,15 @@ const CHECKS: &[(&str, u32)] =
 
 /// The shareable facts that were added after level 0, with their levels. They are left out for
 /// older clients.
-const FACTS: &[(&str, u32)] = &[("builders", 27)];
+const FACTS: &[(&str, u32)] = &[("builders", 27), ("beacon_fingerprints", 27)];
+
+/// List items that have no substitute, and are left out for older clients. Each row has an API
+/// level, the list's field, a JSON pointer into the item, and the variant's name.
+const LIST_ITEMS: &[(u32, &str, &str, &str)] = &[
+    (27, "dependencies", "/on", "beacon_node"),
+    (27, "risks", "/on", "beacon_node"),
+    (27, "safe", "", "beacon_node"),
+];
 
 /// Rewrites `message` in place, so that a client at this API level can read it.
 pub(crate) fn translate(message: &mut Value, level: u32) {
@@ -69,6 +78,9 @@ pub(crate) fn translate(message: &mut Value, level: u32) {
         }
         Value::Object(fields) => {
             for (field, value) in fields {
+                if let Value::Array(items) = value {
+                    items.retain(|item| !is_unknown_item(field, item, level));
+                }
                 match replacement(field, value, level) {
                     Some(known) => *value = known,
                     None => translate(value, level),
@@ -100,6 +112,13 @@ fn is_unknown_check(item: &Value, level: u32) -> bool {
 fn is_unknown_fact(item: &Value, level: u32) -> bool {
     let Some(fact) = item.get("fact") else { return false };
     FACTS.iter().any(|(name, since)| fact == name && level < *since)
+}
+
+/// Whether `item`, of the list in `field`, is in [`LIST_ITEMS`] and unknown at this level.
+fn is_unknown_item(field: &str, item: &Value, level: u32) -> bool {
+    LIST_ITEMS.iter().any(|(since, list, pointer, name)| {
+        level < *since && field == *list && item.pointer(pointer).is_some_and(|it| it == name)
+    })
 }
 
 /// Returns the substitute for a field's value, or `None` if this value itself needs none at this
@@ -185,6 +204,27 @@ mod tests {
             let mut received = sent.clone();
             translate(&mut received, level);
             assert_eq!(received, expected, "level {level}");
+        }
+    }
+
+    #[test]
+    fn beacon_node_is_no_dependency_below_level_27() {
+        let sent = json!({
+            "dependencies": [{"on": "beacon_node"}, {"on": "provider"}],
+            "safe": ["beacon_node", "provider"],
+            "change": {"on": "beacon_node"},
+            "steps": ["beacon_node"],
+        });
+        let older = json!({
+            "dependencies": [{"on": "provider"}],
+            "safe": ["provider"],
+            "change": {"on": "consensus_client"},
+            "steps": ["beacon_node"],
+        });
+        for (level, expected) in [(26, &older), (LEVEL, &sent)] {
+            let mut received = sent.clone();
+            translate(&mut received, level);
+            assert_eq!(&received, expected, "level {level}");
         }
     }
 

@@ -84,6 +84,7 @@ pub(crate) const CONFIG: Route = Route { name: "/eth/v1/config/spec", limit_byte
 const SCHEDULE: Route = Route { name: "/eth/v1/config/fork_schedule", limit_bytes: 64 * KIB };
 const VERSION: Route = Route { name: "/eth/v1/node/version", limit_bytes: 16 * KIB };
 const CLIENTS: Route = Route { name: "/eth/v2/node/version", limit_bytes: 16 * KIB };
+const NETWORK_IDENTITY: Route = Route { name: "/eth/v1/node/identity", limit_bytes: 64 * KIB };
 const SYNCING: Route = Route { name: "/eth/v1/node/syncing", limit_bytes: 16 * KIB };
 const ATTESTATION_DATA: Route =
     Route { name: "/eth/v1/validator/attestation_data", limit_bytes: 16 * KIB };
@@ -233,6 +234,14 @@ impl BeaconNode {
             self.get(CLIENTS, CLIENTS.name, None, wire::data).boxed(),
         )
         .await
+    }
+
+    /// `GET node/identity`: the node's ID in Ethereum's peer-to-peer network. `None` if the node
+    /// doesn't reveal it.
+    pub(crate) async fn peer_id(&self) -> Option<String> {
+        let identity: wire::NetworkIdentity =
+            self.get(NETWORK_IDENTITY, NETWORK_IDENTITY.name, None, wire::data).await.ok()?;
+        if identity.peer_id.is_empty() { None } else { Some(short(&identity.peer_id)) }
     }
 
     /// `GET node/syncing`. A node with a sync distance of zero counts as synced, whatever it

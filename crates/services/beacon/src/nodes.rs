@@ -40,6 +40,12 @@ pub struct BeaconNodes {
     heads: Mutex<BTreeMap<usize, (Slot, Instant)>>,
 }
 
+/// When a node was last asked for its peer ID, and how many connections had been lost by then.
+struct PeerIdRead {
+    at: Instant,
+    lost_connections: u64,
+}
+
 /// Settings of the blocks that this operator proposes to its cluster.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Proposals {
@@ -130,6 +136,7 @@ impl BeaconNodes {
         let epoch =
             Duration::from_millis(self.spec.slot_ms().saturating_mul(self.spec.slots_per_epoch()));
         let mut next_client_read = Instant::now();
+        let mut last_peer_id_read = None;
         loop {
             // No duty can use a node until it has described its chain, so that's more urgent.
             let is_known =
@@ -137,6 +144,7 @@ impl BeaconNodes {
             sleep(if is_known { every } else { every.min(slot / 6) }).await;
             if !is_known || Instant::now() < next_client_read {
                 self.check_one(index, epoch, slot).await;
+                self.refresh_peer_id(index, &mut last_peer_id_read).await;
             } else if self.read_execution_client(index).await {
                 next_client_read = Instant::now() + CLIENT_REFRESH_INTERVAL.max(epoch);
             } else {
@@ -144,6 +152,25 @@ impl BeaconNodes {
                 next_client_read = Instant::now() + epoch.max(2 * every);
             }
         }
+    }
+
+    /// Reads a usable node's peer ID once an hour, and after a lost connection, because some
+    /// clients choose a new ID whenever they start. An error doesn't affect the node's ranking.
+    async fn refresh_peer_id(&self, index: usize, last_read: &mut Option<PeerIdRead>) {
+        let Some(node) = self.nodes.get(index) else { return };
+        let is_usable = self.statuses.borrow().get(index).is_some_and(NodeStatus::usable);
+        let is_current = last_read.as_ref().is_some_and(|read| {
+            read.lost_connections == node.http().lost_connections()
+                && read.at.elapsed() < CLIENT_REFRESH_INTERVAL
+        });
+        if is_current || !is_usable {
+            return;
+        }
+
+        let peer_id = node.peer_id().await;
+        let lost_connections = node.http().lost_connections();
+        *last_read = Some(PeerIdRead { at: Instant::now(), lost_connections });
+        self.update_status(index, |status| status.peer_id = peer_id);
     }
 
     /// Asks a node which execution client it uses, and stores that in its status. Returns `false`
@@ -313,6 +340,7 @@ impl BeaconNodes {
                 head_delay_ms,
                 dissents,
                 execution_client,
+                peer_id: status.peer_id.take(),
                 blocks_failure,
                 ..checked_status
             };

@@ -23,6 +23,8 @@ pub struct NodeStatus {
     pub version: Option<String>,
     /// Name of its execution client, if it reports one.
     pub execution_client: Option<String>,
+    /// Its ID in Ethereum's peer-to-peer network, if it reports one.
+    pub peer_id: Option<String>,
     /// Whether the node responds to requests. After a lost connection, it has to show its chain
     /// again.
     pub reachable: bool,
@@ -81,6 +83,7 @@ impl NodeStatus {
             url,
             version: None,
             execution_client: None,
+            peer_id: None,
             reachable: false,
             synced: false,
             network_ok: false,

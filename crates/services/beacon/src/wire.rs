@@ -262,6 +262,12 @@ pub(crate) struct Version {
     pub(crate) version: String,
 }
 
+/// `node/identity`.
+#[derive(Deserialize)]
+pub(crate) struct NetworkIdentity {
+    pub(crate) peer_id: String,
+}
+
 /// `/eth/v2/node/version`. Only the execution client is read, because version 1 has everything
 /// else.
 #[derive(Deserialize)]

@@ -62,7 +62,7 @@ pub use chain_access::OwnChain;
 use cluster_state::ClusterState;
 pub use committees::CommitteeNames;
 use committees::Committees;
-pub use dependencies::Descriptions;
+pub use dependencies::{Descriptions, ReportedSetup, beacon_fingerprints};
 pub use duty_finder::DutyFinder;
 use duty_log::{DutyResult, SEARCHED_EPOCHS, is_counted, is_unsettled};
 pub use event::{
@@ -694,7 +694,7 @@ impl StatusTask {
             }
 
             state.show_deposit(cluster, own_chain);
-            state.show_dependencies(cluster, &self.view.beacons);
+            state.show_dependencies(cluster, &self.view.beacons, self.view.node.practice);
             state.show_self_reports(
                 cluster,
                 &self.view.beacons,
@@ -877,6 +877,7 @@ fn beacon_view(status: &NodeStatus, spec: &ChainSpec, epoch: Epoch) -> BeaconVie
         url: status.url.to_string(),
         version: status.version.clone(),
         execution_client: status.execution_client.clone(),
+        peer_id: status.peer_id.clone(),
         state: beacon_state(status, epoch),
         unexpected: status.unexpected,
         address_problem: status.address_problem(),

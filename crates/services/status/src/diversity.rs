@@ -1,10 +1,11 @@
 //! Client and infrastructure diversity: works out what happens to a cluster when something fails
 //! that several of its operators rely on.
 //!
-//! A *part* is one such thing: a specific client (such as Geth), provider or internet connection.
-//! Its category is a [`Dependency`], in fields called `on`. If a part stops, the operators that
-//! depend on it go offline. A client can also follow the wrong chain. An operator then attests to
-//! that chain if most of its beacon nodes follow it, and to nothing if they are evenly split.
+//! A *part* is one such thing: a specific beacon node, client (such as Geth), provider or internet
+//! connection. Its category is a [`Dependency`], in fields called `on`. If a part stops, the
+//! operators that depend on it go offline. A beacon node or client can also follow the wrong chain.
+//! An operator then attests to that chain if most of its beacon nodes follow it, and to nothing if
+//! they are evenly split.
 
 mod change;
 mod meaning;
@@ -80,7 +81,13 @@ pub fn diversity_of_seats(seats: &[OperatorStatus], needed: usize) -> DiversityV
     let mut safe = Vec::new();
     let mut uncertain = false;
     for on in Dependency::JUDGED {
-        let effect = worst_case_effect(seats, size, on, &parts);
+        let mut effect = worst_case_effect(seats, size, on, &parts);
+        // Operators who share a beacon node also share its consensus client, so unknown beacon
+        // nodes can't do more harm than the consensus clients.
+        if on == Dependency::BeaconNode && risks.iter().all(|risk| risk.on != on) {
+            effect =
+                effect.min(worst_case_effect(seats, size, Dependency::ConsensusClient, &parts));
+        }
         if effect == FailureEffect::Continues {
             safe.push(on);
         }
@@ -159,7 +166,7 @@ pub fn offline_without(cluster: &ClusterView, on: Option<Dependency>, value: &st
 impl ClusterSize {
     /// Effect of the failure of a part with these dependents.
     fn effect(self, on: Dependency, dependents: &[Dependent]) -> FailureEffect {
-        if on.is_client() && count(dependents, Dependent::is_misled) >= self.needed {
+        if on.follows_chain() && count(dependents, Dependent::is_misled) >= self.needed {
             FailureEffect::WrongChain
         } else if self.remaining_signers(on, dependents) < self.needed {
             FailureEffect::Stops
@@ -171,7 +178,7 @@ impl ClusterSize {
     /// How many operators can still sign in the worst case.
     fn remaining_signers(self, on: Dependency, dependents: &[Dependent]) -> usize {
         let lost: fn(&Dependent) -> bool =
-            if on.is_client() { Dependent::is_lost } else { Dependent::is_offline };
+            if on.follows_chain() { Dependent::is_lost } else { Dependent::is_offline };
         self.operators.saturating_sub(count(dependents, lost))
     }
 }

@@ -18,6 +18,11 @@ const CONDITION: readonly Text[] = [
 const FACTS: readonly Text[] = [
   { fact: "consensus_client", title: "Consensus client", text: "Lighthouse" },
   { fact: "execution_client", title: "Execution client", text: "Geth" },
+  {
+    fact: "beacon_fingerprints",
+    title: "Beacon node fingerprints",
+    text: "5d1c07e2 (shows who uses the same beacon node, and could be traced to its IP address)",
+  },
   { fact: "signer", title: "Signs with", text: "Hearth" },
   { fact: "system", title: "Operating system", text: "Linux" },
   { fact: "provider", title: "Internet provider or hosting company", text: "" },

@@ -7,7 +7,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { operatorsToAsk, questionFor } from "../../model/diversity";
+  import { operatorsToAsk, questionFor, verdictOf } from "../../model/diversity";
   import { Query } from "../../model/query.svelte";
   import { operatorName } from "../../model/words";
   import PartDialog from "./PartDialog.svelte";
@@ -54,6 +54,9 @@
   <Card title={t("diversity.parts")} quiet={cluster.diversity.change !== null}>
     <div class="stack">
       <p>{t("diversity.partsText")}</p>
+      {#if app.ownComputers.countIn(cluster) > 1 && verdictOf(cluster, "beacon_node") === "unknown"}
+        <p>{t("diversity.ownComputers")}</p>
+      {/if}
       <Parts {cluster} onchoose={(operator, on) => (selectedCell = { operator, on })} />
       <p><a href={href({ name: "settings", tab: "privacy", part: "disclosure" })}>{t("disclosure.title")}</a></p>
     </div>

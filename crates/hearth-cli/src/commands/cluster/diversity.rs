@@ -196,6 +196,7 @@ fn part_line(cluster: &ClusterView, reply: &DiversityReply, on: Dependency) -> S
 
 const fn title(on: Dependency) -> &'static str {
     match on {
+        Dependency::BeaconNode => "beacon node",
         Dependency::ExecutionClient => "execution client",
         Dependency::ConsensusClient => "consensus client",
         Dependency::Provider => "provider",
@@ -261,7 +262,8 @@ mod tests {
             ..DiversityReply::default()
         };
         let text = text(&cluster, &reply, true);
-        let expected = "\n\nOperators: 1 Sam (you), 2 Maya, 3, 4\n  execution client  unknown: 1, 2, 3, 4\n  \
+        let expected = "\n\nOperators: 1 Sam (you), 2 Maya, 3, 4\n  beacon node       unknown: 1, 2, 3, 4\n  \
+                        execution client  unknown: 1, 2, 3, 4\n  \
                         consensus client  Nimbus: 2; Teku (RISK): 1, 3*; unknown: 2, 4\n";
         assert!(text.contains(expected), "{text}");
         assert!(text.starts_with("If Teku fails, 2 operators are left, and you need 3."), "{text}");

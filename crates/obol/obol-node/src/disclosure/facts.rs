@@ -4,6 +4,8 @@
 //! signed statements to the cluster: an [`AboutNote`] for the node's setup, a [`StateNote`] for its
 //! health, and a [`BuildersNote`].
 
+use std::num::NonZeroU32;
+
 use hearth_api::alerts::Severity;
 use hearth_api::checks::{Grade, Measured};
 use hearth_api::clients::ClientsStage;
@@ -14,6 +16,7 @@ use hearth_beacon::parse_shared_builder;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_home::BackupNotes;
 use hearth_home::clock;
+use hearth_monitor::status::beacon_fingerprints;
 use hearth_obol::wire::about_note::{AboutNote, WakeAddress};
 use hearth_obol::wire::builders_note::BuildersNote;
 use hearth_obol::wire::notes::Note;
@@ -57,6 +60,7 @@ impl OwnFacts {
                 managed: managed_clients(view),
                 ..own.map(operator_clients).unwrap_or_default()
             },
+            beacon_fingerprints: beacon_fingerprints(cluster.id, &view.beacons),
             connection: settings.value(NodeFact::Connection).map(str::to_owned),
             wake,
             destroyed,
@@ -66,8 +70,11 @@ impl OwnFacts {
 
     /// Returns a copy with only the facts that the owner has chosen to disclose.
     fn disclosed(&self, settings: &DisclosureSettings) -> Self {
-        let Self { about: AboutNote { clients, connection, wake, destroyed }, state, builders } =
-            self.clone();
+        let Self {
+            about: AboutNote { clients, beacon_fingerprints, connection, wake, destroyed },
+            state,
+            builders,
+        } = self.clone();
         let tells = |fact| settings.tells(fact);
         let consensus = tells(NodeFact::ConsensusClient);
         let execution = tells(NodeFact::ExecutionClient);
@@ -91,6 +98,11 @@ impl OwnFacts {
                 // The operators use this to take turns with client updates, which is part of
                 // coordinating planned downtime.
                 managed: if settings.abstains { Vec::new() } else { clients.managed },
+            },
+            beacon_fingerprints: if tells(NodeFact::BeaconFingerprints) {
+                beacon_fingerprints
+            } else {
+                Vec::new()
             },
             connection: if tells(NodeFact::Connection) { connection } else { None },
             wake: if tells(NodeFact::Wake) { wake } else { None },
@@ -141,7 +153,7 @@ impl OwnFacts {
 
     /// Returns one fact as text, which is empty if the fact is unknown.
     fn text(&self, fact: NodeFact, now: UnixMillis) -> String {
-        let AboutNote { clients, connection, wake, destroyed } = &self.about;
+        let AboutNote { clients, beacon_fingerprints, connection, wake, destroyed } = &self.about;
         let list_clients = |name: fn(&BeaconClients) -> Option<&str>| {
             let names = clients
                 .beacon_nodes
@@ -153,6 +165,7 @@ impl OwnFacts {
         let text = match fact {
             NodeFact::ConsensusClient => Some(list_clients(|pair| pair.consensus.as_deref())),
             NodeFact::ExecutionClient => Some(list_clients(|pair| pair.execution.as_deref())),
+            NodeFact::BeaconFingerprints => describe_fingerprints(beacon_fingerprints),
             NodeFact::Signer => clients.signer.clone(),
             NodeFact::System => clients.system.clone(),
             NodeFact::Provider => clients.provider.clone(),
@@ -166,6 +179,18 @@ impl OwnFacts {
         };
         text.unwrap_or_default()
     }
+}
+
+/// Lists the fingerprints of the beacon nodes. Returns `None` if none is known.
+fn describe_fingerprints(fingerprints: &[Option<NonZeroU32>]) -> Option<String> {
+    if fingerprints.iter().all(Option::is_none) {
+        return None;
+    }
+    let describe = |fingerprint: &Option<NonZeroU32>| {
+        fingerprint.map_or_else(|| text!("fact.unknown"), |known| format!("{known:08x}"))
+    };
+    let fingerprints = fingerprints.iter().map(describe).collect::<Vec<_>>().join(", ");
+    Some(text!("factText.beaconFingerprints", fingerprints))
 }
 
 /// Reads our own setup from the status: clients, signer, operating system, provider and country.
@@ -377,6 +402,7 @@ mod tests {
         let origins = vec!["http://192.168.1.5:18550".into(), "https://builder.example".into()];
         let lists = vec![BuilderList { operator: 1, origins, is_complete: true }];
         view.clusters[0].gloas.builders = Some(BuildersView { lists, ..BuildersView::default() });
+        view.beacons[0].peer_id = Some("16Uiu2HAm7".into());
         view.checks = checks(&view, &Machine { free_mib: Some(90_000), ..Machine::default() });
         let mut settings = DisclosureSettings::default();
         settings.apply(decisions(&[NodeFact::Wake], Some("maya@example.org")));

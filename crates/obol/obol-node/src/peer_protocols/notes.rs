@@ -20,7 +20,7 @@ use hearth_api::deposit::DepositWord;
 use hearth_api::error::UiError;
 use hearth_files::state::{LONG_NOTES, NOTES, StateFile};
 use hearth_home::clock;
-use hearth_monitor::status::ViewPart;
+use hearth_monitor::status::{ReportedSetup, ViewPart};
 use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote};
 use hearth_obol::wire::builders_note::{BUILDERS_NOTE, BuildersNote};
 use hearth_obol::wire::deposit_note::{DEPOSIT_NOTE, DepositNote};
@@ -145,7 +145,9 @@ impl NoteBook {
     pub(crate) fn view_parts(&self) -> [ViewPart; 4] {
         let about = self.notes.with_kind(ABOUT_NOTE);
         let about = about.filter_map(|(author, note)| {
-            Some((author.share().get(), AboutNote::read(&note)?.clients))
+            let AboutNote { clients, beacon_fingerprints, connection, .. } =
+                AboutNote::read(&note)?;
+            Some((author.share().get(), ReportedSetup { clients, beacon_fingerprints, connection }))
         });
 
         let states = self.notes.with_kind(STATE_NOTE).filter_map(|(author, note)| {

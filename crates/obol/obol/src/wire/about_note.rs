@@ -1,6 +1,8 @@
 //! The signed note ([`Note`]) in which an operator describes its setup to the rest of the cluster,
 //! such as its clients, internet provider and country. Each operator decides which facts to share.
 
+use std::num::NonZeroU32;
+
 use hearth_types::{
     BeaconClients, LockHash, MAX_MANAGED_CLIENTS, MAX_REPORTED_BEACON_NODES, ManagedClient,
     OperatorClients, UnixMillis,
@@ -14,6 +16,8 @@ pub const ABOUT_NOTE: &str = "about";
 
 /// Maximum length of a text, in bytes. Longer ones are shortened.
 pub const MAX_ABOUT_TEXT_BYTES: usize = 64;
+/// Maximum length of the name of a beacon node's client. Longer ones wouldn't fit in the note.
+const MAX_CLIENT_NAME_BYTES: usize = 40;
 /// Maximum length of a [`WakeAddress::address`], in bytes.
 pub const MAX_WAKE_BYTES: usize = 200;
 /// Maximum length of the name and each version of a client that Hearth manages. Longer texts
@@ -27,6 +31,9 @@ const MAX_GENERATIONS: usize = 8;
 pub struct AboutNote {
     /// The node's clients, operating system, internet provider and country.
     pub clients: OperatorClients,
+    /// A fingerprint of each beacon node, or `None` if it's unknown. Operators of a cluster who use
+    /// the same beacon node report the same fingerprint.
+    pub beacon_fingerprints: Vec<Option<NonZeroU32>>,
     /// Name of the internet connection. Operators in the same home report the same name.
     pub connection: Option<String>,
     /// Where the others can notify the operator when the node is offline.
@@ -82,6 +89,8 @@ struct Body {
     destroyed: Vec<Vec<u8>>,
     #[prost(message, repeated, tag = "9")]
     managed: Vec<Managed>,
+    #[prost(fixed32, repeated, tag = "10")]
+    beacon_fingerprints: Vec<u32>,
 }
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -100,19 +109,23 @@ impl AboutNote {
     /// Encodes the facts as a note. It never expires, and stays valid until the next one replaces
     /// it.
     pub fn note(&self, now: UnixMillis) -> Note {
-        let Self { clients, connection, wake, destroyed } = self;
+        let Self { clients, beacon_fingerprints, connection, wake, destroyed } = self;
         let OperatorClients { beacon_nodes, signer, system, provider, country, managed } = clients;
         let text = |text: &Option<String>| truncate_text(text.as_deref().unwrap_or_default());
 
         let beacon_nodes = beacon_nodes.iter().take(MAX_REPORTED_BEACON_NODES).map(|node| {
-            Clients { consensus: text(&node.consensus), execution: text(&node.execution) }
+            let name =
+                |name: &Option<String>| name.as_deref().and_then(client_name).unwrap_or_default();
+            Clients { consensus: name(&node.consensus), execution: name(&node.execution) }
         });
+        let fingerprints = beacon_fingerprints.iter().take(MAX_REPORTED_BEACON_NODES);
         let managed = managed.iter().take(MAX_MANAGED_CLIENTS).map(encode_managed);
         let destroyed = destroyed.iter().take(MAX_GENERATIONS).map(|lock| lock.as_bytes().to_vec());
 
         let body = Body {
             managed: managed.collect(),
             beacon_nodes: beacon_nodes.collect(),
+            beacon_fingerprints: fingerprints.map(|it| it.map_or(0, NonZeroU32::get)).collect(),
             signer: text(signer),
             system: text(system),
             provider: text(provider),
@@ -141,8 +154,8 @@ impl AboutNote {
         let beacon_nodes =
             body.beacon_nodes.into_iter().take(MAX_REPORTED_BEACON_NODES).map(|node| {
                 BeaconClients {
-                    consensus: optional_text(&node.consensus),
-                    execution: optional_text(&node.execution),
+                    consensus: client_name(&node.consensus),
+                    execution: client_name(&node.execution),
                 }
             });
         let managed = body.managed.iter().take(MAX_MANAGED_CLIENTS).map(decode_managed);
@@ -158,8 +171,11 @@ impl AboutNote {
         let locks = body.destroyed.into_iter().take(MAX_GENERATIONS);
         let locks = locks.filter_map(|lock| <[u8; 32]>::try_from(lock).ok());
 
+        let fingerprints = body.beacon_fingerprints.into_iter().take(MAX_REPORTED_BEACON_NODES);
+
         Some(Self {
             clients,
+            beacon_fingerprints: fingerprints.map(NonZeroU32::new).collect(),
             connection: optional_text(&body.connection),
             wake: body.wake.and_then(decode_wake),
             destroyed: locks.map(LockHash::new).collect(),
@@ -197,6 +213,11 @@ fn optional_text(text: &str) -> Option<String> {
     if text.is_empty() { None } else { Some(truncate_text(text)) }
 }
 
+/// Shortens the name of a beacon node's client. An empty one isn't reported.
+fn client_name(text: &str) -> Option<String> {
+    optional_text(text.get(..text.floor_char_boundary(MAX_CLIENT_NAME_BYTES))?)
+}
+
 fn truncate_client_text(text: &str) -> String {
     text.get(..text.floor_char_boundary(MAX_VERSION_BYTES)).unwrap_or_default().to_owned()
 }
@@ -229,6 +250,10 @@ mod tests {
                 country: text.clone(),
                 managed: vec![managed; MAX_MANAGED_CLIENTS],
             },
+            beacon_fingerprints: (0..)
+                .map(NonZeroU32::new)
+                .take(MAX_REPORTED_BEACON_NODES)
+                .collect(),
             connection: text,
             wake: Some(WakeAddress {
                 address: "m".repeat(MAX_WAKE_BYTES),

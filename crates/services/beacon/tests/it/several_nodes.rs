@@ -634,6 +634,43 @@ async fn repeated_checks_read_the_configuration_only_of_a_changed_node() {
 }
 
 #[tokio::test]
+async fn peer_id_is_read_without_an_effect_on_the_rank() {
+    const IDENTITY: &str = "/eth/v1/node/identity";
+    let mut fakes = Vec::new();
+    for answer in [
+        respond(403, &json!({ "code": 403, "message": "not in your plan" })),
+        respond(200, &json!({ "data": { "peer_id": "" } })),
+        respond(200, &json!({ "data": { "peer_id": "16Uiu2HAm7", "enr": "enr:-" } })),
+    ] {
+        let fake = FakeNode::healthy().await;
+        fake.script(IDENTITY, [answer]);
+        fakes.push(fake);
+    }
+    let urls: Vec<NodeUrl> = fakes.iter().map(FakeNode::url).collect();
+    let (nodes, _) = connected(&urls, Timeouts::default()).await;
+    let mut status = nodes.status();
+    let all_were_asked = async {
+        status.wait_for(|all| all[2].peer_id.is_some()).await.unwrap();
+        for fake in &fakes {
+            // A node's next health check starts once it has responded.
+            while fake.seen(IDENTITY).is_empty() {
+                fake.until_attempt(SYNCING, 1, std::future::pending::<()>()).await;
+            }
+            fake.until_attempt(SYNCING, 2, std::future::pending::<()>()).await;
+        }
+    };
+    tokio::select! {
+        () = nodes.keep_checking(Duration::from_millis(1)) => unreachable!("it never ends"),
+        () = all_were_asked => {}
+    }
+    let all = nodes.status().borrow().clone();
+    let ids: Vec<_> = all.iter().map(|status| status.peer_id.as_deref()).collect();
+    assert_eq!(ids, [None, None, Some("16Uiu2HAm7")]);
+    assert!(all.iter().all(|status| status.usable() && !status.refusing), "{all:?}");
+    assert!(fakes.iter().all(|fake| fake.seen(IDENTITY).len() == 1), "it asks once an hour");
+}
+
+#[tokio::test]
 async fn execution_client_is_read_without_an_effect_on_the_rank() {
     const CLIENTS: &str = "/eth/v2/node/version";
     let consensus =

@@ -236,8 +236,13 @@ impl ClusterState {
 
     /// Adds what each operator's node depends on to the view. `beacons` are this node's beacon
     /// nodes.
-    pub(super) fn show_dependencies(&self, cluster: &mut ClusterView, beacons: &[BeaconView]) {
-        self.dependencies.show(cluster, beacons);
+    pub(super) fn show_dependencies(
+        &self,
+        cluster: &mut ClusterView,
+        beacons: &[BeaconView],
+        is_practice: bool,
+    ) {
+        self.dependencies.show(cluster, beacons, is_practice);
     }
 
     /// Whether the app should ask the user which details of this node to share with the other

@@ -3,8 +3,11 @@
 //!
 //! Addresses are only compared with each other. No service is asked about them.
 
-use std::collections::BTreeMap;
+mod beacon_nodes;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
+use std::num::NonZeroU32;
 
 use hearth_api::beacons::BeaconView;
 use hearth_api::checks::RouterState;
@@ -16,6 +19,19 @@ use hearth_text::text;
 use hearth_types::system::System;
 use hearth_types::{BeaconClients, ManagedClient, OperatorClients, client_name, is_public_address};
 use serde::{Deserialize, Serialize};
+
+use beacon_nodes::BeaconNames;
+pub use beacon_nodes::beacon_fingerprints;
+
+/// What an operator has chosen to share about its setup.
+#[derive(Clone, Debug, Default)]
+pub struct ReportedSetup {
+    pub clients: OperatorClients,
+    /// See [`beacon_fingerprints`].
+    pub beacon_fingerprints: Vec<Option<NonZeroU32>>,
+    /// The name that the operator has given its internet connection.
+    pub connection: Option<String>,
+}
 
 /// The dependencies that the user has entered manually, by operator number. This is also the stored
 /// format.
@@ -61,46 +77,67 @@ impl Descriptions {
     }
 }
 
-/// Whether an address is IPv6, and its leading bits. Addresses with the same prefix share an
-/// internet connection or a provider.
-type Prefix = (bool, u128);
+/// Where an operator's node is. Operators in the same place share an internet connection or a
+/// provider.
+#[derive(Clone, Debug, Eq, PartialEq)]
+enum Place {
+    /// This computer, or its local network.
+    Local,
+    /// The leading bits of a public address.
+    Prefix { is_ipv6: bool, bits: u128 },
+    /// A connection that the operator has named.
+    Named(String),
+}
 
 /// The sources from which the operators' dependencies are worked out.
 #[derive(Debug, Default)]
 pub(super) struct DependencyFacts {
     /// Latest reports of the operators, by their numbers.
-    pub(super) reported: BTreeMap<u8, OperatorClients>,
+    pub(super) reported: BTreeMap<u8, ReportedSetup>,
     pub(super) described: Descriptions,
     /// Whether a validator client has this operator's key shares.
     pub(super) has_validator_client: bool,
-    /// The public address of the latest direct connection with each operator. The key is the
-    /// operator's number and whether the address is IPv6.
+    /// The public or local address of the latest direct connection with each operator. The key is
+    /// the operator's number and whether the address is IPv6.
     addresses: BTreeMap<(u8, bool), IpAddr>,
 }
 
 impl DependencyFacts {
     /// Notes the address of a new connection with an operator.
     pub(super) fn connected(&mut self, operator: u8, multiaddr: &str) {
-        if let Some(address) =
-            direct_address(multiaddr).filter(|address| is_public_address(*address))
+        if let Some(address) = direct_address(multiaddr)
+            && (is_public_address(address) || is_local_address(address))
         {
             self.addresses.insert((operator, address.is_ipv6()), address);
         }
     }
 
     /// Adds all known dependencies to the view. `beacons` are this node's beacon nodes.
-    pub(super) fn show(&self, cluster: &mut ClusterView, beacons: &[BeaconView]) {
+    pub(super) fn show(
+        &self,
+        cluster: &mut ClusterView,
+        beacons: &[BeaconView],
+        is_practice: bool,
+    ) {
         let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
-        let addresses = self.addresses_with_own(me, &cluster.router);
+        // The operators of a practice run all run on this computer, but stand for friends elsewhere.
+        let addresses =
+            if is_practice { Vec::new() } else { self.addresses_with_own(me, &cluster.router) };
+        let mut connections = places(&addresses, connection_place);
+        connections.extend(self.named_connections(&addresses));
+        let networks = places(&addresses, provider_place);
+        let beacon_names =
+            BeaconNames::new(me, beacon_fingerprints(cluster.id, beacons), &self.reported);
         let own = self.own_clients(beacons);
 
         for seat in &mut cluster.seats {
             let known = |on| match on {
                 Dependency::NodeProgram => node_program(seat),
-                Dependency::Connection => connection(seat.number, &addresses),
+                Dependency::BeaconNode => beacon_names.dependency(seat),
+                Dependency::Connection => connection(seat.number, &connections),
                 _ => self
                     .named_dependency(seat, on, &own)
-                    .or_else(|| self.provider_from_address(seat.number, on, &addresses)),
+                    .or_else(|| self.provider_from_address(seat.number, on, &networks)),
             };
             seat.dependencies = Dependency::ALL.into_iter().filter_map(known).collect();
 
@@ -108,7 +145,7 @@ impl DependencyFacts {
             let sanitize = |text: &str| plain(text, MAX_FACT_BYTES);
             seat.managed_clients = Vec::new();
             let Some(reported) = self.reported.get(&seat.number) else { continue };
-            for ManagedClient { name, version, failed, ready } in &reported.managed {
+            for ManagedClient { name, version, failed, ready } in &reported.clients.managed {
                 seat.managed_clients.push(ManagedClient {
                     ready: *ready,
                     name: sanitize(name),
@@ -155,7 +192,7 @@ impl DependencyFacts {
         let (clients, source) = if seat.me {
             (Some(own), DependencySource::Measured)
         } else {
-            (self.reported.get(&seat.number), DependencySource::Reported)
+            (self.reported.get(&seat.number).map(|it| &it.clients), DependencySource::Reported)
         };
         let known = clients.map(|clients| reported_names(clients, on)).unwrap_or_default();
         let described = self.described.for_operator(seat.number, on);
@@ -184,16 +221,16 @@ impl DependencyFacts {
         &self,
         operator: u8,
         on: Dependency,
-        addresses: &[(u8, IpAddr)],
+        networks: &[(u8, Place)],
     ) -> Option<KnownDependency> {
         if on != Dependency::Provider {
             return None;
         }
-        let neighbors = neighbors(operator, addresses, provider_prefix);
+        let neighbors = neighbors(operator, networks);
         // The list includes the operator itself, so it needs a second entry.
         let [first, _, ..] = neighbors.as_slice() else { return None };
         let named = |operator: &u8| {
-            let reported = self.reported.get(operator).and_then(|clients| clients.provider.clone());
+            let reported = self.reported.get(operator).and_then(|it| it.clients.provider.clone());
             reported.or_else(|| self.described.for_operator(*operator, on).first().cloned())
         };
         let name = neighbors.iter().find_map(named);
@@ -201,7 +238,7 @@ impl DependencyFacts {
         Some(KnownDependency { on, values: vec![Some(name)], source: DependencySource::Measured })
     }
 
-    /// Returns the operators' public addresses. This node's own address comes from its router.
+    /// Returns the operators' addresses. This node's own public address comes from its router.
     fn addresses_with_own(&self, me: Option<u8>, router: &RouterState) -> Vec<(u8, IpAddr)> {
         let others = self.addresses.iter().map(|((operator, _), address)| (*operator, *address));
         let outside = match router {
@@ -209,7 +246,49 @@ impl DependencyFacts {
             _ => &[],
         };
         let own = outside.iter().filter_map(|at| Some((me?, at.parse::<SocketAddr>().ok()?.ip())));
-        others.chain(own.filter(|(_, address)| is_public_address(*address))).collect()
+        // An operator with a local address is in the same network as this node.
+        let local = self.addresses.values().find(|address| is_local_address(**address));
+        others
+            .chain(own.filter(|(_, address)| is_public_address(*address)))
+            .chain(me.zip(local.copied()))
+            .collect()
+    }
+
+    /// Returns the operators that have given their connections the same name. A name that differs
+    /// proves nothing, and a common one such as "home" doesn't overrule the operators' addresses.
+    fn named_connections(&self, addresses: &[(u8, IpAddr)]) -> Vec<(u8, Place)> {
+        let mut by_name = BTreeMap::<String, Vec<u8>>::new();
+        for (operator, reported) in &self.reported {
+            if let Some(name) = &reported.connection {
+                by_name.entry(name.to_lowercase()).or_default().push(*operator);
+            }
+        }
+
+        let has_address = |operator: &u8| addresses.iter().any(|(number, _)| number == operator);
+        let mut places = Vec::new();
+        for (name, operators) in by_name {
+            if operators.len() > 1 && !operators.iter().all(has_address) {
+                places.extend(operators.iter().map(|number| (*number, Place::Named(name.clone()))));
+            }
+        }
+        places
+    }
+}
+
+/// Whether a peer with this address is on this computer or in its local network.
+fn is_local_address(address: IpAddr) -> bool {
+    match address {
+        _ if address.is_loopback() => true,
+        // An address that ends in 1 is usually a router or Docker, which forwards connections from
+        // anywhere.
+        IpAddr::V4(ip) => {
+            (ip.is_private() || ip.is_link_local()) && !matches!(ip.octets(), [.., 1])
+        }
+        IpAddr::V6(ip) => {
+            let is_tailscale = matches!(ip.segments(), [0xfd7a, 0x115c, 0xa1e0, ..]);
+            let is_gateway = matches!(ip.segments(), [.., 0, 0, 0, 1]);
+            (ip.is_unique_local() || ip.is_unicast_link_local()) && !is_tailscale && !is_gateway
+        }
     }
 }
 
@@ -238,42 +317,53 @@ fn node_program(seat: &OperatorStatus) -> Option<KnownDependency> {
 
 /// Identifies an operator's internet connection. It's named after the lowest-numbered operator that
 /// shares it.
-fn connection(operator: u8, addresses: &[(u8, IpAddr)]) -> Option<KnownDependency> {
-    let number = *neighbors(operator, addresses, connection_prefix).first()?;
+fn connection(operator: u8, connections: &[(u8, Place)]) -> Option<KnownDependency> {
+    let number = *neighbors(operator, connections).first()?;
     let values = vec![Some(text!("dependency.line", number))];
     Some(KnownDependency { on: Dependency::Connection, values, source: DependencySource::Measured })
 }
 
-/// Returns the sorted numbers of the operators that share an address prefix with `operator`,
-/// including `operator` itself.
-fn neighbors(operator: u8, addresses: &[(u8, IpAddr)], prefix: fn(IpAddr) -> Prefix) -> Vec<u8> {
-    let of_operator = addresses.iter().filter(|(number, _)| *number == operator);
-    let prefixes: Vec<Prefix> = of_operator.map(|(_, address)| prefix(*address)).collect();
-    let same = addresses.iter().filter(|(_, address)| prefixes.contains(&prefix(*address)));
-    let mut numbers: Vec<u8> = same.map(|(number, _)| *number).collect();
-    numbers.sort_unstable();
-    numbers.dedup();
-    numbers
-}
-
-/// The prefix that identifies one internet connection. A home has one IPv4 address, or at least a
-/// /56 of IPv6 addresses.
-fn connection_prefix(address: IpAddr) -> Prefix {
-    address_prefix(address, 32, 56)
-}
-
-/// The prefix that identifies a provider. Providers get their addresses in blocks of at least this
-/// size.
-fn provider_prefix(address: IpAddr) -> Prefix {
-    address_prefix(address, 24, 48)
-}
-
-/// First bits of an address.
-fn address_prefix(address: IpAddr, ipv4_bits: u32, ipv6_bits: u32) -> Prefix {
-    match address {
-        IpAddr::V4(address) => (false, u128::from(u32::from(address) >> (32 - ipv4_bits))),
-        IpAddr::V6(address) => (true, u128::from(address) >> (128 - ipv6_bits)),
+/// Returns the sorted numbers of the operators that share a place with `operator`, directly or
+/// through another operator. This includes `operator` itself, if it has a known place.
+fn neighbors(operator: u8, places: &[(u8, Place)]) -> Vec<u8> {
+    let mut found = BTreeSet::new();
+    let mut unvisited = vec![operator];
+    while let Some(next) = unvisited.pop() {
+        for (_, place) in places.iter().filter(|(number, _)| *number == next) {
+            for (number, other_place) in places {
+                if other_place == place && found.insert(*number) {
+                    unvisited.push(*number);
+                }
+            }
+        }
     }
+    found.into_iter().collect()
+}
+
+fn places(addresses: &[(u8, IpAddr)], place: fn(IpAddr) -> Place) -> Vec<(u8, Place)> {
+    addresses.iter().map(|(operator, address)| (*operator, place(*address))).collect()
+}
+
+/// The place that identifies one internet connection. A home has one IPv4 address, or at least a
+/// /56 of IPv6 addresses.
+fn connection_place(address: IpAddr) -> Place {
+    address_place(address, 32, 56)
+}
+
+/// The place that identifies a provider. Providers get their addresses in blocks of at least this
+/// size.
+fn provider_place(address: IpAddr) -> Place {
+    address_place(address, 24, 48)
+}
+
+/// The local network, or the first bits of a public address.
+fn address_place(address: IpAddr, ipv4_bits: u32, ipv6_bits: u32) -> Place {
+    let bits = match address {
+        _ if is_local_address(address) => return Place::Local,
+        IpAddr::V4(address) => u128::from(u32::from(address) >> (32 - ipv4_bits)),
+        IpAddr::V6(address) => u128::from(address) >> (128 - ipv6_bits),
+    };
+    Place::Prefix { is_ipv6: address.is_ipv6(), bits }
 }
 
 /// Returns the names that a report gives for a dependency. For clients, there is one entry per
@@ -292,7 +382,7 @@ fn reported_names(clients: &OperatorClients, on: Dependency) -> Vec<Option<Strin
         Dependency::Signer => one(&clients.signer),
         Dependency::System => one(&clients.system),
         Dependency::Country => one(&clients.country),
-        Dependency::Connection | Dependency::NodeProgram => Vec::new(),
+        Dependency::BeaconNode | Dependency::Connection | Dependency::NodeProgram => Vec::new(),
     }
 }
 

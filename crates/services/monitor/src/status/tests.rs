@@ -35,6 +35,7 @@ fn beacon(url: &str) -> NodeStatus {
         url: url.parse::<hearth_beacon::NodeUrl>().unwrap().redacted(),
         version: Some("Old/v1".into()),
         execution_client: None,
+        peer_id: None,
         reachable: true,
         synced: true,
         network_ok: true,

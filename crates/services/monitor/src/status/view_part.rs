@@ -13,9 +13,9 @@ use hearth_api::disclosure::NodeCondition;
 use hearth_api::fee_recipient::FeeRecipientProposal;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::StakeAnnouncement;
-use hearth_types::{Builder, OperatorClients, OperatorIndex, ShareIndex};
+use hearth_types::{Builder, OperatorIndex, ShareIndex};
 
-use super::dependencies::Descriptions;
+use super::dependencies::{Descriptions, ReportedSetup};
 
 /// A part of a cluster's view. It replaces the previous part of the same kind.
 pub enum ViewPart {
@@ -33,7 +33,7 @@ pub enum ViewPart {
     SharedStake(Box<SharedStakeView>),
     /// The clients and other dependencies that each operator reports for its node, by operator
     /// number.
-    About(BTreeMap<u8, OperatorClients>),
+    About(BTreeMap<u8, ReportedSetup>),
     /// The condition that each operator's node reports, by operator number.
     States(BTreeMap<u8, ReportedState>),
     /// The operators' planned downtime, and live drills (failure tests).

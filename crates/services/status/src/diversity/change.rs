@@ -33,6 +33,8 @@ const fn estimated_hours(on: Dependency) -> u32 {
     match on {
         Dependency::ConsensusClient => 1,
         Dependency::ExecutionClient => 8,
+        // A new beacon node needs both clients.
+        Dependency::BeaconNode => 9,
         _ => 40,
     }
 }
@@ -93,6 +95,8 @@ pub(super) fn cheapest_change(
     let is_mine = |change: &Change| me.is_some_and(|me| change.operators.contains(&me));
     candidates.into_iter().min_by_key(|change| {
         (
+            // Nobody can switch the clients of a shared beacon node alone, so that comes first.
+            change.on != Dependency::BeaconNode,
             change.hours,
             Reverse(is_mine(change)),
             change.operators.clone(),

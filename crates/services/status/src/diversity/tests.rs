@@ -104,7 +104,7 @@ fn worst_failure_and_the_easiest_change_follow_from_the_clients() {
         assert_eq!((verdict.worst(on), verdict.uncertain), (worst, false), "{name}");
         let found: Vec<&str> = verdict.risks.iter().map(|risk| risk.value.as_str()).collect();
         assert_eq!(found, risks, "{name}");
-        assert_eq!(verdict.safe.len(), if worst == Continues { 4 } else { 3 }, "{name}");
+        assert_eq!(verdict.safe.len(), if worst == Continues { 5 } else { 4 }, "{name}");
         let found = verdict.change.as_ref().map(|change| (change.operators.clone(), change.hours));
         assert_eq!(
             found,
@@ -157,6 +157,50 @@ fn verdict_is_one_sentence() {
 }
 
 #[test]
+fn shared_beacon_node_comes_before_its_clients() {
+    const HOME: &[&str] = &["node 1"];
+    for (beacon_nodes, sentence, change) in [
+        (
+            [HOME, HOME, HOME, HOME],
+            "If the beacon node used by Maya, Priya, Tomás and you fails, your validators stop. If it follows the wrong chain, they will attest to that chain.",
+            "The easiest improvement is for Maya and you to use a beacon node that no other operator uses.",
+        ),
+        (
+            [HOME, HOME, &["node 2"], &["node 3"]],
+            "If the beacon node used by Maya and you fails, 2 operators are left, and you need 3.",
+            "The easiest improvement is for you to use a beacon node that no other operator uses.",
+        ),
+    ] {
+        let mut cluster = cluster_of(Dependency::BeaconNode, &beacon_nodes);
+        for (seat, names) in cluster.seats.iter_mut().zip(beacon_nodes) {
+            let client =
+                seat.dependencies.iter_mut().find(|it| it.on == Dependency::ConsensusClient);
+            if names == HOME {
+                client.unwrap().values = vec![Some("Lighthouse".into())];
+            }
+        }
+        let verdict = diversity(&cluster);
+        assert_eq!(verdict.sentence, sentence);
+        assert!(verdict.change.unwrap().sentence.starts_with(change), "{change}");
+    }
+}
+
+#[test]
+fn unknown_beacon_nodes_are_only_safe_if_their_clients_differ() {
+    for (clients, is_safe) in [
+        ([LIGHTHOUSE, NIMBUS, TEKU, LODESTAR], true),
+        ([LIGHTHOUSE, LIGHTHOUSE, TEKU, LODESTAR], false),
+        ([LIGHTHOUSE, NIMBUS, TEKU, &[""]], false),
+    ] {
+        let mut cluster = cluster_of(Dependency::ConsensusClient, &clients);
+        for seat in &mut cluster.seats {
+            seat.dependencies.retain(|known| known.on != Dependency::BeaconNode);
+        }
+        assert_eq!(diversity(&cluster).safe.contains(&Dependency::BeaconNode), is_safe);
+    }
+}
+
+#[test]
 fn verdict_names_an_operator_that_does_not_sign() {
     let mut cluster =
         cluster_of(Dependency::ConsensusClient, &[LIGHTHOUSE, NIMBUS, TEKU, LODESTAR]);
@@ -182,8 +226,10 @@ fn unknown_client_makes_the_verdict_uncertain() {
             "{name}"
         );
         assert_eq!(verdict.safe.contains(&on), !uncertain, "{name}");
-        let safe = if uncertain { "Safe in 3 of 4 areas" } else { "Safe in 4 of 4 areas" };
-        let summary = format!("{safe} (execution client, consensus client, provider, connection)");
+        let safe = if uncertain { "Safe in 4 of 5 areas" } else { "Safe in 5 of 5 areas" };
+        let summary = format!(
+            "{safe} (beacon node, execution client, consensus client, provider, connection)"
+        );
         assert_eq!(verdict.summary, summary, "{name}");
     }
     // Nothing can be worse than a wrong chain.
@@ -344,6 +390,7 @@ proptest! {
             (Dependency::ExecutionClient, execution),
             (Dependency::Provider, provider),
             (Dependency::Connection, (0..).zip(&cluster.seats).map(|(line, _)| vec![line]).collect()),
+            (Dependency::BeaconNode, (0..).zip(&cluster.seats).map(|(node, _)| vec![node]).collect()),
         ];
         for (on, parts) in &all {
             for (seat, values) in cluster.seats.iter_mut().zip(parts) {

@@ -22,19 +22,24 @@ pub(crate) fn names(seats: &[OperatorStatus], operators: &[u8]) -> String {
 pub(super) fn risk(seats: &[OperatorStatus], size: ClusterSize, part: &SharedPart) -> String {
     let SharedPart { on, value, dependents } = part;
     let needed = size.needed;
-    if size.effect(*on, dependents) == FailureEffect::WrongChain {
-        let misled = count(dependents, Dependent::is_misled);
-        return text!("diversity.wrongChain", value, misled, needed);
-    }
-    let left = size.remaining_signers(*on, dependents);
+    let numbers: Vec<u8> = dependents.iter().map(|dependent| dependent.number).collect();
+    let names = names(seats, &numbers);
+    let is_beacon_node = *on == Dependency::BeaconNode;
+    let value = if is_beacon_node { text!("diversity.beaconNode", names) } else { value.clone() };
     // If only some of an operator's beacon nodes run a client, that client can't take the operator
     // offline by stopping, but only by following the wrong chain.
     let stops = size.operators.saturating_sub(count(dependents, Dependent::is_offline)) < needed;
-    let cause = match on {
-        Dependency::Connection => {
-            let numbers: Vec<u8> = dependents.iter().map(|dependent| dependent.number).collect();
-            text!("diversity.connectionFails", names = names(seats, &numbers))
+    if size.effect(*on, dependents) == FailureEffect::WrongChain {
+        if is_beacon_node && stops {
+            return text!("diversity.beaconNodeDecides", value);
         }
+        let misled = count(dependents, Dependent::is_misled);
+        return text!("diversity.wrongChain", value, misled, needed);
+    }
+
+    let left = size.remaining_signers(*on, dependents);
+    let cause = match on {
+        Dependency::Connection => text!("diversity.connectionFails", names),
         _ if stops => text!("diversity.fails", value),
         _ => text!("diversity.misleads", value),
     };
@@ -69,6 +74,7 @@ pub(super) fn change(seats: &[OperatorStatus], change: Change) -> SuggestedChang
     let Change { operators, on, from, hours, remaining } = change;
     let names = names(seats, &operators);
     let what = match on {
+        Dependency::BeaconNode => text!("diversity.change.beaconNode", names),
         Dependency::ExecutionClient => text!("diversity.change.execution", from, names),
         Dependency::ConsensusClient => text!("diversity.change.consensus", from, names),
         Dependency::Provider => text!("diversity.change.provider", from, names),

@@ -104,6 +104,7 @@ impl Owner {
             url: "http://127.0.0.1:5052".into(),
             version: None,
             execution_client: None,
+            peer_id: None,
             state: BeaconState::Ready,
             head_slot: None,
             latency_ms: Some(5),

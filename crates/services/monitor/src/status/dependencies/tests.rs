@@ -21,7 +21,7 @@ fn shown(
     cluster.router = RouterState::Open {
         outside: vec!["203.0.113.7:3610".into(), "[2001:db8:1::5]:3610".into()],
     };
-    facts.show(&mut cluster, beacons);
+    facts.show(&mut cluster, beacons, false);
     let seat = cluster.seats.iter().find(|seat| seat.number == operator)?;
     let known = seat.dependencies.iter().find(|known| known.on == on)?;
     let names = known.values.iter().map(|name| name.as_deref().unwrap_or("?"));
@@ -77,9 +77,8 @@ fn report_of_an_operator_counts_more_than_the_owners_description() {
         |consensus: &str| BeaconClients { consensus: Some(consensus.into()), execution: None };
     let beacon_nodes = vec![node("teku/v25"), node("My own client")];
     let provider = Some("Telekom".to_owned());
-    facts
-        .reported
-        .insert(2, OperatorClients { beacon_nodes, provider, ..OperatorClients::default() });
+    let clients = OperatorClients { beacon_nodes, provider, ..OperatorClients::default() };
+    facts.reported.insert(2, ReportedSetup { clients, ..ReportedSetup::default() });
     assert_eq!(found(&facts, on), Some(("Teku, My own client".into(), Reported)));
     assert_eq!(found(&facts, Dependency::Provider), Some(("Telekom".into(), Reported)));
     assert_eq!(found(&facts, Dependency::ExecutionClient), None);
@@ -108,8 +107,20 @@ fn addresses_show_who_shares_a_connection_or_a_provider() {
             ["", "2", "2", "2"],
         ),
         (
-            "private addresses",
-            ["10.0.0.2", "10.0.0.2", "100.64.0.1"],
+            "this home network",
+            ["192.168.1.20", "127.0.0.1", "fd00::1:20"],
+            ["1", "1", "1", "1"],
+            ["1", "1", "1", "1"],
+        ),
+        (
+            "this home, from the inside and the outside",
+            ["10.0.0.2", "203.0.113.7", "198.51.100.1"],
+            ["1", "1", "1", "4"],
+            ["1", "1", "1", ""],
+        ),
+        (
+            "Docker's gateway and Tailscale",
+            ["172.17.0.1", "fd7a:115c:a1e0::5", "100.64.0.2"],
             ["1", "", "", ""],
             ["", "", "", ""],
         ),
@@ -139,6 +150,65 @@ fn addresses_show_who_shares_a_connection_or_a_provider() {
             );
         }
     }
+}
+
+#[test]
+fn home_network_is_a_risk_without_a_public_address_except_in_a_practice_run() {
+    let mut facts = DependencyFacts::default();
+    facts.connected(2, "/ip4/192.168.1.20/tcp/3610");
+    for (is_practice, expected) in [(false, vec![vec![1, 2]]), (true, vec![])] {
+        let mut cluster = cluster();
+        facts.show(&mut cluster, &[], is_practice);
+        let risks = hearth_status::diversity(&cluster).risks.into_iter();
+        let shared = risks.filter(|risk| risk.on == Dependency::Connection);
+        assert_eq!(Vec::from_iter(shared.map(|risk| risk.operators)), expected);
+    }
+}
+
+#[test]
+fn same_name_shows_a_shared_connection_unless_the_addresses_differ() {
+    let mut facts = DependencyFacts::default();
+    for (operator, name) in [(2, "Home"), (3, "home"), (4, "Office")] {
+        let connection = Some(name.to_owned());
+        facts.reported.insert(operator, ReportedSetup { connection, ..ReportedSetup::default() });
+    }
+    let lines = |facts: &DependencyFacts| {
+        [2, 3, 4]
+            .map(|it| shown(facts, &[], it, Dependency::Connection).map_or("?".into(), |it| it.0))
+    };
+    assert_eq!(lines(&facts), ["line 2", "line 2", "?"]);
+    facts.connected(2, "/ip4/198.51.100.1/tcp/3610");
+    facts.connected(3, "/ip4/192.0.2.1/tcp/3610");
+    assert_eq!(lines(&facts), ["line 2", "line 3", "?"]);
+}
+
+#[test]
+fn one_beacon_node_has_one_name_under_any_address() {
+    let beacon = |url: &str, peer_id: Option<&str>| BeaconView {
+        url: url.into(),
+        peer_id: peer_id.map(str::to_owned),
+        ..BeaconView::default()
+    };
+    let own = [beacon("http://localhost:5052", Some("home"))];
+    let lan = beacon("http://192.168.1.10:5052", Some("home"));
+    let hidden = beacon("https://provider.example", None);
+    let mut facts = DependencyFacts::default();
+    for (operator, beacons) in [
+        (2, vec![lan, hidden.clone()]),
+        (3, vec![beacon("http://localhost:5052", Some("other"))]),
+        (4, vec![hidden]),
+    ] {
+        let beacon_fingerprints = beacon_fingerprints(cluster().id, &beacons);
+        let setup = ReportedSetup { beacon_fingerprints, ..ReportedSetup::default() };
+        facts.reported.insert(operator, setup);
+    }
+    let names =
+        [1, 2, 3, 4].map(|it| shown(&facts, &own, it, Dependency::BeaconNode).map(|it| it.0));
+    assert_eq!(names.map(Option::unwrap_or_default), ["node 1", "node 1, ?", "node 2", ""]);
+
+    let fingerprint = beacon_fingerprints(hearth_types::ClusterId::new([7; 32]), &own);
+    assert_eq!(fingerprint, [NonZeroU32::new(0xebd3_d030)]);
+    assert!(!serde_json::to_string(&own).unwrap().contains("home"), "the peer ID stays private");
 }
 
 #[test]
@@ -195,7 +265,7 @@ fn demo_shows_the_verdict_on_each_mix_of_clients() {
         });
         let described = Descriptions::from_clients(&clients);
         let mut cluster = cluster();
-        DependencyFacts { described, ..DependencyFacts::default() }.show(&mut cluster, &[]);
+        DependencyFacts { described, ..DependencyFacts::default() }.show(&mut cluster, &[], false);
         assert_eq!(hearth_status::diversity(&cluster).sentence, expected);
     }
 }
