@@ -7,8 +7,6 @@
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 
-use crate::view::ClusterView;
-
 /// The builders of a cluster's operators.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -55,14 +53,14 @@ pub struct BuilderCount {
 }
 
 impl BuilderSupport {
-    /// Compares the builder's operators with the threshold of their cluster.
-    pub fn count(&self, cluster: &ClusterView) -> BuilderCount {
+    /// Compares the builder's operators with the size and threshold of their cluster.
+    pub fn count(&self, operators: usize, threshold: u8) -> BuilderCount {
         let count = |length: usize| u8::try_from(length).unwrap_or(u8::MAX);
         BuilderCount {
             listed: count(self.listed_by.len()),
             unknown: count(self.unknown.len()),
-            operators: count(cluster.seats.len()),
-            needed: cluster.threshold,
+            operators: count(operators),
+            needed: threshold,
         }
     }
 }

@@ -17,7 +17,8 @@ use crate::output;
 pub(super) fn count_lines(cluster: &ClusterView) -> Vec<String> {
     let Some(builders) = &cluster.gloas.builders else { return Vec::new() };
     let mut lines = Vec::from_iter(builders.support.iter().map(|builder| {
-        format!("  Builder {}: {}", output::plain(&builder.host), builder.count(cluster).describe())
+        let count = builder.count(cluster.seats.len(), cluster.threshold);
+        format!("  Builder {}: {}", output::plain(&builder.host), count.describe())
     }));
     if lines.is_empty() {
         return lines;

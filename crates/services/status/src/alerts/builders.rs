@@ -38,7 +38,10 @@ fn closest_below_threshold(cluster: &ClusterView) -> Option<BuilderCount> {
         return None;
     }
 
-    let counts = builders.support.iter().map(|builder| builder.count(cluster));
+    let counts = builders
+        .support
+        .iter()
+        .map(|builder| builder.count(cluster.seats.len(), cluster.threshold));
     let closest = counts.max_by_key(|count| (count.may_have_threshold(), count.listed))?;
     if closest.has_threshold() { None } else { Some(closest) }
 }
