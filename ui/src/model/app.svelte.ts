@@ -57,7 +57,7 @@ export class App {
   readonly waitingForDuty = new SvelteSet<string>();
   /** The simulated wallet and operators of a practice run. */
   readonly rehearsal: Rehearsal;
-  /** Where this node's form drafts are stored. In a practice run, this is only in memory. */
+  /** Where this node's form drafts and answers are stored. In a practice run, this is only in memory. */
   readonly storage: PageStorage;
   /** Where facts about the user are stored that apply to all nodes, such as preferences and saved backups. */
   readonly commonStorage: PageStorage;
@@ -106,12 +106,12 @@ export class App {
     this.toasts = new Toasts(clock);
     this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
-    this.ownComputers = new OwnComputers(this);
-    this.withdrawalOwners = new WithdrawalOwners(this.commonStorage, this.ownComputers.seats);
+    this.ownComputers = new OwnComputers(this, serverName);
+    this.withdrawalOwners = new WithdrawalOwners(this.storage, this.ownComputers.seats);
     this.committee = new CommitteeModel(backend);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);
-    this.savedBackups = new SavedBackups(this.commonStorage);
+    this.savedBackups = new SavedBackups(this.commonStorage, serverName);
     this.place = new NodePlace(this, practice === null ? window.sessionStorage : this.storage);
   }
 

@@ -18,7 +18,17 @@ export const USUAL_SEATS = { kinds: "me,friend,friend,friend" };
 type Plan = Pick<ClusterPlan, "name" | "network" | "operators" | "withdrawal_address">;
 
 /** A submitted plan with the user's seats, including the first. `cluster` is its id, once the app has seen it. */
-type Marked = Plan & { seats: number[]; cluster: string | null };
+type Marked = Plan & {
+  seats: number[];
+  cluster: string | null;
+  /** The node on whose page the user marked the seats. */
+  markedOn: NodeName;
+  /** The nodes that have reported that the plan became `cluster`. */
+  confirmedBy?: NodeName[];
+};
+
+/** The name of a node's server, or `null` for the local node. */
+type NodeName = string | null;
 
 const STORAGE_KEY = "hearth.own-computers";
 const DRAFTING_ROUTES: readonly Route["name"][] = ["start", "plan", "existing"];
@@ -27,7 +37,10 @@ const DRAFTING_ROUTES: readonly Route["name"][] = ["start", "plan", "existing"];
 export class OwnSeats {
   #marked = $state.raw<Marked[]>([]);
 
-  constructor(readonly storage: PageStorage) {
+  constructor(
+    readonly storage: PageStorage,
+    readonly node: NodeName = null,
+  ) {
     this.#marked = parseMarked(storage.getItem(STORAGE_KEY));
   }
 
@@ -35,36 +48,52 @@ export class OwnSeats {
   mark({ name, network, operators, withdrawal_address }: Plan, others: readonly number[]): void {
     const kept = this.#marked.filter((marked) => marked.cluster !== null || marked.name !== name);
     const seats = [1, ...others.filter((seat) => seat <= operators)];
-    const added = { name, network, operators, withdrawal_address, seats, cluster: null };
+    const added = { name, network, operators, withdrawal_address, seats, cluster: null, markedOn: this.node };
     this.#save(seats.length > 1 ? [...kept, added] : kept);
   }
 
   /** Records which cluster a plan has become. */
   markFormed(plan: Plan, cluster: string): void {
-    if (this.#marked.some((marked) => marked.cluster === cluster)) return;
-    const pending = this.#pending(plan);
-    if (pending !== undefined) this.#save(this.#marked.map((one) => (one === pending ? { ...one, cluster } : one)));
+    const marked = this.#find(plan, cluster) ?? this.#find(plan, null);
+    if (marked === undefined || this.#isConfirmed(marked)) return;
+    const confirmedBy = [...(marked.confirmedBy ?? []), this.node];
+    this.#save(this.#marked.map((one) => (one === marked ? { ...one, cluster, confirmedBy } : one)));
+  }
+
+  /** Forgets a plan that this node has left, unless it was marked on another node, where it continues. */
+  forget(plan: Plan): void {
+    const pending = this.#find(plan, null);
+    if (pending?.markedOn === this.node) this.#save(this.#marked.filter((one) => one !== pending));
   }
 
   /** The user's seats in a plan in which they have seat `me`. */
   inPlan(plan: Plan, me: number, cluster?: string): number[] {
-    const marked = this.#marked.find((one) => one.cluster === cluster) ?? this.#pending(plan);
+    const marked = this.#marked.find((one) => one.cluster === cluster) ?? this.#find(plan, null);
     return marked?.seats.includes(me) === true ? marked.seats : [me];
   }
 
-  /** The user's seats in a cluster that has its keys. Empty if none are marked. */
+  /** The user's seats in a cluster that has its keys. Empty if none are marked. This may be a guess. */
   inCluster({ id, name, seats }: Pick<ClusterView, "id" | "name" | "seats">): number[] {
     // The app may have been closed when the key ceremony ended, so that it never saw the id.
     const marked =
-      this.#marked.find((one) => one.cluster === id) ??
+      this.#marked.find((one) => one.cluster === id && (one.name === name || this.#isConfirmed(one))) ??
       this.#marked.find((one) => one.cluster === null && one.name === name && one.operators === seats.length);
     return marked?.seats ?? [];
   }
 
-  #pending(plan: Plan): Marked | undefined {
+  /** Like `inCluster`, but only if this node has itself reported that the user's plan became this cluster. */
+  confirmedIn({ id }: Pick<ClusterView, "id">): number[] {
+    return this.#marked.find((one) => one.cluster === id && this.#isConfirmed(one))?.seats ?? [];
+  }
+
+  #isConfirmed({ confirmedBy }: Marked): boolean {
+    return Array.isArray(confirmedBy) && confirmedBy.includes(this.node);
+  }
+
+  #find(plan: Plan, cluster: string | null): Marked | undefined {
     return this.#marked.find(
       (marked) =>
-        marked.cluster === null &&
+        marked.cluster === cluster &&
         marked.name === plan.name &&
         marked.network === plan.network &&
         marked.operators === plan.operators &&
@@ -93,17 +122,17 @@ export class OwnComputers {
   /** The invitation that the Join page is showing, if any. */
   invite = $state.raw<InviteReply | null>(null);
   readonly #app: App;
-  #kinds = $state("");
+  /** The latest choice since the page loaded. Until there is one, the stored draft applies. */
+  #kinds = $state<string | null>(null);
 
-  constructor(app: App) {
+  constructor(app: App, node: NodeName) {
     this.#app = app;
-    this.seats = new OwnSeats(app.commonStorage);
-    this.#kinds = readDraft(app, "seats", USUAL_SEATS).kinds;
+    this.seats = new OwnSeats(app.commonStorage, node);
   }
 
   /** Who takes each seat of the draft plan, separated by commas. */
   get kinds(): string {
-    return this.#kinds;
+    return this.#kinds ?? readDraft(this.#app, "seats", USUAL_SEATS).kinds;
   }
 
   set kinds(kinds: string) {
@@ -113,7 +142,7 @@ export class OwnComputers {
 
   /** The numbers of the seats in the draft plan that are the user's other computers. */
   get planned(): number[] {
-    return this.#kinds.split(",").flatMap((kind, position) => (kind === "own" && position > 0 ? position + 1 : []));
+    return this.kinds.split(",").flatMap((kind, position) => (kind === "own" && position > 0 ? position + 1 : []));
   }
 
   /**
@@ -142,7 +171,7 @@ export class OwnComputers {
     const { route } = router;
     if (this.invite !== null) return { own: this.inInvite(this.invite).length, all: this.invite.plan.operators };
     if (DRAFTING_ROUTES.includes(route.name) && newCluster.unfinished === null) {
-      return { own: this.planned.length + 1, all: this.#kinds.split(",").length };
+      return { own: this.planned.length + 1, all: this.kinds.split(",").length };
     }
 
     const named = "cluster" in route ? route.cluster : null;

@@ -7,6 +7,8 @@ import { signaturesNeeded } from "./share";
 import type { PageStorage } from "./storage";
 
 export type SavedBackup = {
+  /** The name of the node's server, or `null` for the local node. Unlike the cluster and seat, no node can fake it. */
+  node: string | null;
   cluster: string;
   seat: number;
   path: string;
@@ -39,7 +41,10 @@ export class SavedBackups {
   hasCopiedPassphrase = false;
   #all = $state.raw<SavedBackup[]>([]);
 
-  constructor(readonly storage: PageStorage) {
+  constructor(
+    readonly storage: PageStorage,
+    readonly node: SavedBackup["node"],
+  ) {
     this.#all = parseBackups(storage.getItem(STORAGE_KEY));
   }
 
@@ -48,28 +53,45 @@ export class SavedBackups {
     const seat = ownSeat(cluster);
     if (seat === undefined) return;
     this.markRecalled(cluster);
-    this.#save([...this.#all, { cluster: cluster.id, seat, path, needsRecall }].slice(-MAX_REMEMBERED));
+    this.#save(
+      [...this.#all, { node: this.node, cluster: cluster.id, seat, path, needsRecall }].slice(-MAX_REMEMBERED),
+    );
   }
 
   /** The drives that hold enough backups to rebuild the validator keys, or would with one of this node's seat. */
   pilesAtThreshold(cluster: Cluster): Pile[] {
-    const seat = ownSeat(cluster);
     const backups = this.#all.filter((one) => one.cluster === cluster.id);
-    const seatsOn = (drive: string | null): number[] =>
-      distinct(backups.filter(({ path }) => driveOf(path) === drive).map((one) => one.seat)).sort((a, b) => a - b);
+    // Two nodes that claim the same seat count twice, because one of them may be lying.
+    const onDrive = (drive: string | null): SavedBackup[] =>
+      backups
+        .filter(({ path }) => driveOf(path) === drive)
+        .filter(
+          (one, index, all) => all.findIndex(({ node, seat }) => node === one.node && seat === one.seat) === index,
+        );
+    const othersOn = (drive: string | null): number =>
+      onDrive(drive).filter((one) => !this.#isOwn(one, cluster)).length;
 
     return distinct(backups.map(({ path }) => driveOf(path)))
-      .map((drive) => ({ drive, seats: seatsOn(drive) }))
-      .filter(({ seats }) => seats.filter((other) => other !== seat).length + 1 >= signaturesNeeded(cluster));
+      .filter((drive) => othersOn(drive) + 1 >= signaturesNeeded(cluster))
+      .map((drive) => ({
+        drive,
+        seats: onDrive(drive)
+          .map(({ seat }) => seat)
+          .sort((a, b) => a - b),
+      }));
   }
 
   /** The backup of this node's seat whose passphrase the user has yet to enter again. */
   awaitingRecall(cluster: Cluster): SavedBackup | undefined {
-    return this.#all.find((one) => one.needsRecall && isOfOwnSeat(one, cluster));
+    return this.#all.find((one) => one.needsRecall && this.#isOwn(one, cluster));
   }
 
   markRecalled(cluster: Cluster): void {
-    this.#save(this.#all.map((one) => (isOfOwnSeat(one, cluster) ? { ...one, needsRecall: false } : one)));
+    this.#save(this.#all.map((one) => (this.#isOwn(one, cluster) ? { ...one, needsRecall: false } : one)));
+  }
+
+  #isOwn(backup: SavedBackup, cluster: Cluster): boolean {
+    return backup.node === this.node && backup.cluster === cluster.id && backup.seat === ownSeat(cluster);
   }
 
   #save(all: SavedBackup[]): void {
@@ -80,10 +102,6 @@ export class SavedBackups {
 
 function distinct<T>(values: readonly T[]): T[] {
   return values.filter((value, index) => values.indexOf(value) === index);
-}
-
-function isOfOwnSeat(backup: SavedBackup, cluster: Cluster): boolean {
-  return backup.cluster === cluster.id && backup.seat === ownSeat(cluster);
 }
 
 function parseBackups(text: string | null): SavedBackup[] {

@@ -1,5 +1,6 @@
 // Remembers whether a cluster's withdrawal address is the user's, so that the app doesn't urge a guest to make someone
 // else's deposit. The answer only changes what the app offers first. It never allows or prevents a deposit.
+// Each node has its own answers, because a server could claim the id of another node's cluster.
 
 import type { ClusterView } from "$api";
 import { SvelteMap } from "svelte/reactivity";
@@ -19,7 +20,7 @@ export class WithdrawalOwners {
 
   constructor(
     readonly storage: PageStorage,
-    readonly ownSeats: Pick<OwnSeats, "inCluster">,
+    readonly ownSeats: Pick<OwnSeats, "confirmedIn">,
   ) {}
 
   /** Who owns a cluster's withdrawal address. The organizer isn't asked, because they entered it. */
@@ -28,7 +29,7 @@ export class WithdrawalOwners {
     if (answer === "user" || answer === "other") return answer;
 
     const isOrganizer = cluster.seats.some(({ me, number }) => me && number === 1);
-    return isOrganizer || this.ownSeats.inCluster(cluster).includes(1) ? "user" : "unknown";
+    return isOrganizer || this.ownSeats.confirmedIn(cluster).includes(1) ? "user" : "unknown";
   }
 
   answer({ id }: Cluster, owner: "user" | "other"): void {

@@ -44,7 +44,14 @@ describe("the payer of a deposit", () => {
         const marked = { name: "Sunday Supper", operators: 4, seats: [1, 2, 3, 4], cluster: null };
         localStorage.setItem("hearth.own-computers", JSON.stringify([marked]));
       });
+      // Neither a plan of the same name nor an answer for another node settles whose address it is.
+      await page.evaluate(() => {
+        const cluster = "0x5f3a9c1e77d04b62a8e1f0937c6d5b2e4a1908f7d3c2b6e5940a7f1d8c3e9b24";
+        localStorage.setItem(`hearth.withdrawal-owner.${cluster}`, "user");
+      });
       await page.reload();
+      await press(page, "Yes, it's mine");
+      await page.getByRole("button", { name: "The withdrawal address isn't mine" }).waitFor();
       await press(page, "Deposit with your wallet");
       await page.getByText("another of your computers, and compare every digit of the validator key").waitFor();
       expect(await page.innerText("body")).not.toMatch(/\bcall\b|One of you/i);

@@ -50,6 +50,7 @@ describe("a staker with computers of their own", () => {
   test("confirms their own invitation, instead of saying that they know its sender", () =>
     within({ scenario: "own:empty", at: "/join/1/friends" }, async ({ page }) => {
       await page.getByText("I created this invitation myself").waitFor();
+      expect(await page.innerText("main")).not.toContain("You aren't paid");
       expect(await page.getByRole("button", { name: "Take this seat" }).getAttribute("aria-disabled")).toBe("true");
     }));
 
@@ -57,6 +58,15 @@ describe("a staker with computers of their own", () => {
     within({ scenario: "empty", at: "/join/1/friends" }, async ({ page }) => {
       await press(page, "I created this invitation on another computer");
       await page.getByText("I created this invitation myself").waitFor();
+    }));
+
+  test("leaves no mark of a plan that they cancel", () =>
+    within({ scenario: "own:inviting", at: "/forming" }, async ({ page }) => {
+      await press(page, "Cancel this cluster…");
+      await page.getByRole("dialog").getByRole("button", { name: "Cancel the cluster" }).click();
+      await eventually(async () => {
+        expect(await page.evaluate(() => localStorage.getItem("hearth.own-computers"))).toBe("[]");
+      });
     }));
 
   test("can give a seat to a friend after all", () =>

@@ -56,6 +56,29 @@ test("a cluster is found by its name until its id is known", () => {
   expect(seats.inPlan(PLAN, 1)).toEqual([1]);
 });
 
+test("a plan is forgotten when the node that marked it leaves", () => {
+  const storage = storageWith();
+  new OwnSeats(storage).mark(PLAN, [2]);
+  new OwnSeats(storage, "attic").forget(PLAN);
+  expect(new OwnSeats(storage).inCluster(cluster("0x01"))).toEqual([1, 2]);
+  new OwnSeats(storage).forget(PLAN);
+  expect(new OwnSeats(storage).inCluster(cluster("0x01"))).toEqual([]);
+});
+
+test("neither a name nor another node's report confirms a cluster", () => {
+  const storage = storageWith();
+  new OwnSeats(storage).mark(PLAN, [2]);
+  expect(new OwnSeats(storage).confirmedIn(cluster("0x01"))).toEqual([]);
+
+  new OwnSeats(storage, "attic").markFormed(PLAN, "0x01");
+  const seats = new OwnSeats(storage);
+  expect(seats.confirmedIn(cluster("0x01"))).toEqual([]);
+  expect(seats.inCluster(cluster("0x01", "A friend's"))).toEqual([]);
+
+  seats.markFormed(PLAN, "0x01");
+  expect(seats.confirmedIn(cluster("0x01"))).toEqual([1, 2]);
+});
+
 test.each(["", "{}", "[null]", '[{"seats":"all"}]'])("damaged storage %j marks no seats", (stored) => {
   expect(new OwnSeats(storageWith(stored)).inPlan(PLAN, 1)).toEqual([1]);
 });

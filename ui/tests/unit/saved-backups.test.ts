@@ -25,7 +25,7 @@ test.each([
 
 test("counts the different seats of one cluster on each drive, across reloads", () => {
   const storage = practiceStorage(localStorage);
-  const reloaded = (): SavedBackups => new SavedBackups(storage);
+  const reloaded = (): SavedBackups => new SavedBackups(storage, null);
   reloaded().add(seenFrom(1), "/home/sam/1", false);
   reloaded().add(seenFrom(1), "/home/sam/1-again", false);
   reloaded().add(seenFrom(2, "0xbb"), "/home/sam/other-cluster", false);
@@ -38,15 +38,39 @@ test("counts the different seats of one cluster on each drive, across reloads", 
 });
 
 test("only asks again for the passphrase of a seat's latest backup", () => {
-  const backups = new SavedBackups(practiceStorage(localStorage));
+  const backups = new SavedBackups(practiceStorage(localStorage), null);
   backups.add(seenFrom(1), "/pasted", true);
   expect([1, 2].map((me) => backups.awaitingRecall(seenFrom(me))?.path)).toEqual(["/pasted", undefined]);
   backups.add(seenFrom(1), "/typed", false);
   expect(backups.awaitingRecall(seenFrom(1))).toBeUndefined();
 });
 
+test("a server that claims another node's seat can't ask for its backup, or clear its check", () => {
+  const storage = practiceStorage(localStorage);
+  new SavedBackups(storage, "attic").add(seenFrom(1), "/pasted", true);
+
+  for (const node of ["office", null]) {
+    const impostor = new SavedBackups(storage, node);
+    expect(impostor.awaitingRecall(seenFrom(1))).toBeUndefined();
+    impostor.markRecalled(seenFrom(1));
+    impostor.add(seenFrom(1), "/typed", false);
+  }
+  expect(new SavedBackups(storage, "attic").awaitingRecall(seenFrom(1))?.path).toBe("/pasted");
+});
+
+test("a server that claims another node's seat doesn't lower the count of backups", () => {
+  const storage = practiceStorage(localStorage);
+  new SavedBackups(storage, null).add(seenFrom(1), "/1", false);
+  new SavedBackups(storage, "attic").add(seenFrom(2), "/2", false);
+
+  const impostor = new SavedBackups(storage, "office");
+  expect(impostor.pilesAtThreshold(seenFrom(1))).toEqual([{ drive: null, seats: [1, 2] }]);
+  impostor.add(seenFrom(1), "/3", false);
+  expect(impostor.pilesAtThreshold(seenFrom(1))).toEqual([{ drive: null, seats: [1, 1, 2] }]);
+});
+
 test.each(["{", "7", "[null]", '[{"cluster":"0xaa","seat":1}]'])("ignores the damaged record %s", (text) => {
   const storage = practiceStorage(localStorage);
   storage.setItem("hearth.saved-backups", text);
-  expect(new SavedBackups(storage).pilesAtThreshold(seenFrom(3))).toEqual([]);
+  expect(new SavedBackups(storage, null).pilesAtThreshold(seenFrom(3))).toEqual([]);
 });

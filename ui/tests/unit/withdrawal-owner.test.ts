@@ -15,13 +15,13 @@ test.each([
   [2, [], "unknown"],
   [2, [1, 2], "user"],
 ])("before any answer, seat %i with the own seats %j takes the owner to be: %s", (me, own, owner) => {
-  const owners = new WithdrawalOwners(practiceStorage(localStorage), { inCluster: () => own });
+  const owners = new WithdrawalOwners(practiceStorage(localStorage), { confirmedIn: () => own });
   expect(owners.of(clusterAs(me))).toBe(owner);
 });
 
 test("an answer is stored for its cluster only, and also applies to the organizer", () => {
   const storage = practiceStorage(localStorage);
-  new WithdrawalOwners(storage, { inCluster: () => [] }).answer(clusterAs(1), "other");
-  const reopened = new WithdrawalOwners(storage, { inCluster: () => [] });
+  new WithdrawalOwners(storage, { confirmedIn: () => [] }).answer(clusterAs(1), "other");
+  const reopened = new WithdrawalOwners(storage, { confirmedIn: () => [] });
   expect([reopened.of(clusterAs(1)), reopened.of(clusterAs(2, "0x02"))]).toEqual(["other", "unknown"]);
 });

@@ -1,6 +1,7 @@
 import type { Clock } from "../../lib/clock";
 import type { CommandName } from "../backend";
 import { PACE_MS } from "../../model/node.svelte";
+import { serverStorage } from "../../model/storage";
 import { ownerKey } from "../../model/withdrawal-owner.svelte";
 import { FakeBackend } from "./backend";
 import { HeldClock, RunningClock } from "./clocks";
@@ -38,7 +39,8 @@ export function startFake(asked: string, held: boolean): { backend: FakeBackend;
   SCENARIOS[scenario](world);
   restoreServer(world);
   // Sam has the second seat, and has already said that the withdrawal address is theirs.
-  if (scenario !== "deposit-guest") for (const { id } of world.clusters) localStorage.setItem(ownerKey(id), "user");
+  const storage = world.server === null ? localStorage : serverStorage(localStorage, world.server);
+  if (scenario !== "deposit-guest") for (const { id } of world.clusters) storage.setItem(ownerKey(id), "user");
   const clock = held ? new HeldClock() : new RunningClock();
   const backend = new FakeBackend(world, clock);
   const advance = (ms: number): void => {

@@ -231,7 +231,7 @@
             <AddressOwner
               {cluster}
               {owner}
-              canChange={isOwnerRelevant && app.ownComputers.company !== "own"}
+              canChange={isOwnerRelevant}
               addresses={depositsToMake.map((deposit) => deposit.withdrawal_address)}
             >
               <MakeDeposit

@@ -90,7 +90,9 @@
 
   async function leave(): Promise<void> {
     const inCeremony = forming?.stage === "ceremony";
+    const abandoned = inCeremony || change !== null ? undefined : forming?.plan;
     const done = await model.act("leave_forming", { confirmed: true });
+    if (done && abandoned !== undefined) ownComputers.seats.forget(abandoned);
     isLeaveDialogOpen = false;
     // Stopping a ceremony doesn't end the setup, so stay on this screen for another attempt.
     if (done && !inCeremony) app.router.go({ name: "home" });
