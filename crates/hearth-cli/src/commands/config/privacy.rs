@@ -136,7 +136,11 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
 /// Whether the user can enter a value for this fact. The node determines the others automatically.
 const fn takes_value(fact: NodeFact) -> bool {
-    !fact.is_condition() && !matches!(fact, NodeFact::OldKeyShares | NodeFact::Builders)
+    !fact.is_condition()
+        && !matches!(
+            fact,
+            NodeFact::BeaconFingerprints | NodeFact::OldKeyShares | NodeFact::Builders
+        )
 }
 
 fn text(DisclosureReply { lines, abstains }: &DisclosureReply) -> String {
