@@ -267,12 +267,29 @@ impl DependencyFacts {
         let has_address = |operator: &u8| addresses.iter().any(|(number, _)| number == operator);
         let mut places = Vec::new();
         for (name, operators) in by_name {
-            if operators.len() > 1 && !operators.iter().all(has_address) {
+            let is_unproven = operators.len() > 1 && !operators.iter().all(has_address);
+            if is_unproven && !are_apart(&operators, addresses) {
                 places.extend(operators.iter().map(|number| (*number, Place::Named(name.clone()))));
             }
         }
         places
     }
+}
+
+/// Whether the addresses show that two of these operators have different internet connections.
+fn are_apart(operators: &[u8], addresses: &[(u8, IpAddr)]) -> bool {
+    let public = Vec::from_iter(
+        addresses
+            .iter()
+            .filter(|(number, ip)| operators.contains(number) && !is_local_address(*ip)),
+    );
+    public.iter().any(|(one, one_ip)| {
+        public.iter().any(|(other, other_ip)| {
+            one != other
+                && one_ip.is_ipv4() == other_ip.is_ipv4()
+                && connection_place(*one_ip) != connection_place(*other_ip)
+        })
+    })
 }
 
 /// Whether a peer with this address is on this computer or in its local network.

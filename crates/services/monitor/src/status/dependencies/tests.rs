@@ -180,6 +180,10 @@ fn same_name_shows_a_shared_connection_unless_the_addresses_differ() {
     facts.connected(2, "/ip4/198.51.100.1/tcp/3610");
     facts.connected(3, "/ip4/192.0.2.1/tcp/3610");
     assert_eq!(lines(&facts), ["line 2", "line 3", "?"]);
+
+    // An operator without an address doesn't join two that are known to be apart.
+    facts.reported.get_mut(&4).unwrap().connection = Some("home".to_owned());
+    assert_eq!(lines(&facts), ["line 2", "line 3", "?"]);
 }
 
 #[test]
