@@ -29,9 +29,9 @@
   const seats = $derived(takersIn(ownComputers.kinds, size === undefined ? undefined : Number(size), allowed));
   app.frame.preview(() => seats.map((kind) => ({ kind })));
 
-  // The draft may come from a form with another size or other choices.
+  // The draft may come from a form with another size or other choices. Which choices exist depends on the node.
   $effect(() => {
-    if (ownComputers.kinds !== seats.join()) save(seats);
+    if (app.node.view !== null && ownComputers.kinds !== seats.join()) save(seats);
   });
 
   function save(takers: readonly SeatTaker[]): void {
