@@ -105,6 +105,11 @@ fn app_suggests_only_commands_that_version_0_1_0_has() {
         }
     }
 
+    // Version 0.1.0 had no command that sets a beacon node. A seat's command only has this step if
+    // the user asks for it, and an old version stops there, before it takes the seat.
+    found.retain(|it| {
+        !(it.source.contains("seat_command.rs") && it.text.starts_with("hearth config set beacon-"))
+    });
     assert!(found.len() > 10, "only {} commands were found", found.len());
     let earlier = include_str!("../tests/earlier-commands.txt");
     assert_none_fails(&found, |path| path.is_empty() || earlier.contains(&format!("\n{path}:")));

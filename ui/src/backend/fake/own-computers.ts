@@ -19,7 +19,7 @@ export function fakeSeatCommand({ link, seat, beacon_node: url }: SeatCommandReq
     "hearth prepare-service",
     "sudo systemctl enable --now hearth@$USER",
     ...(url === null ? [] : [`hearth config set beacon-nodes '${url}'`]),
-    `hearth cluster join '${link}' --nickname 'Computer ${seat}'`,
+    `hearth join '${link}' --name 'Computer ${seat}'`,
   ];
   return Promise.resolve({ link, command: steps.join(" && ") });
 }
