@@ -9,7 +9,16 @@ use crate::{NodeUrl, parse_builder_url};
 /// The longest name that DNS allows.
 const MAX_HOST_BYTES: usize = 253;
 /// Suffixes of local names, in addition to those that [`NodeUrl::is_at_home`] knows.
-const OTHER_LOCAL_ENDS: [&str; 5] = [".localdomain", ".arpa", ".corp", ".intranet", ".private"];
+const OTHER_LOCAL_ENDS: [&str; 8] = [
+    ".localdomain",
+    ".arpa",
+    ".corp",
+    ".intranet",
+    ".private",
+    ".dappnode",
+    ".ts.net",
+    ".fritz.box",
+];
 
 /// Returns a builder's origin, such as `https://builder.example:8443`.
 pub fn builder_origin(builder: &Builder) -> String {
@@ -26,7 +35,7 @@ pub fn parse_shared_builder(origin: &str) -> Option<Builder> {
         return None;
     }
 
-    let name = builder.host.trim_end_matches('.');
+    let name = format!(".{}", builder.host.trim_end_matches('.'));
     let is_local = origin.parse::<NodeUrl>().ok()?.is_at_home()
         || OTHER_LOCAL_ENDS.iter().any(|end| name.ends_with(end));
     if is_local { None } else { Some(builder) }
@@ -81,6 +90,10 @@ mod tests {
             "http://nas.home.arpa",
             "http://host.docker.internal",
             "http://beacon-chain.hoodi.dncore.dappnode:3500",
+            "http://geth.dappnode:8545",
+            "http://attic.tail1234.ts.net:18550",
+            "http://fritz.box",
+            "http://nas.fritz.box",
             "https://builder.example/",
             "https://builder.example/key",
             "https://key@builder.example",

@@ -169,6 +169,9 @@ impl OpenCluster {
         events.send(ClusterEvent::FormerFeeRecipients(cluster.former_fee_recipients(now_s)));
 
         if settings.builders {
+            if settings.validator_api.is_some() {
+                events.show(ViewPart::BuildersOfClient);
+            }
             events.show(ViewPart::OwnBuilders(settings.builder_urls.clone()));
         }
 

@@ -252,7 +252,7 @@ fn builders_note(cluster: &ClusterView) -> BuildersNote {
 
     let mut public = own.origins.clone();
     public.retain(|origin| parse_shared_builder(origin).is_some());
-    let is_complete = public.len() == own.origins.len();
+    let is_complete = own.is_complete && public.len() == own.origins.len();
     BuildersNote::new(public, is_complete)
 }
 

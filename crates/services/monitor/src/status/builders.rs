@@ -14,6 +14,8 @@ use hearth_types::Builder;
 pub(super) struct BuilderFacts {
     /// The builders that this node signs requests for. `None` if `builders` is off.
     pub(super) own: Option<Vec<Builder>>,
+    /// Whether a validator client signs the requests instead, so that `own` proves nothing.
+    pub(super) is_left_to_client: bool,
     /// The lists in the operators' notes, which haven't been validated.
     pub(super) reported: Vec<BuilderList>,
 }
@@ -49,7 +51,12 @@ impl BuilderFacts {
             .map(|list| (list.operator, KnownList::from_report(list)))
             .collect();
         // Our own note may be from before a restart, so the settings replace it.
-        lists.insert(me, KnownList::new(self.own.as_deref().unwrap_or_default(), true));
+        let own = if self.is_left_to_client {
+            KnownList::new(&[], false)
+        } else {
+            KnownList::new(self.own.as_deref().unwrap_or_default(), true)
+        };
+        lists.insert(me, own);
 
         let hosts: BTreeSet<&String> =
             lists.values().flat_map(|list| list.origins.keys()).collect();
@@ -101,7 +108,7 @@ mod tests {
     fn view(own: Option<&[&str]>, reported: Vec<BuilderList>) -> BuildersView {
         let own = own.map(|urls| urls.iter().map(|url| parse_builder_url(url).unwrap()).collect());
         let mut cluster = cluster();
-        BuilderFacts { own, reported }.show(&mut cluster, 1);
+        BuilderFacts { own, reported, is_left_to_client: false }.show(&mut cluster, 1);
         cluster.gloas.builders.unwrap()
     }
 
@@ -123,6 +130,15 @@ mod tests {
             [support("one.example", &[1, 2], &[4]), support("a.example", &[2], &[4])]
         );
         assert!(!format!("{view:?}").contains("hunter2"));
+    }
+
+    #[test]
+    fn operator_with_a_validator_client_is_unknown() {
+        let own = Some(vec![parse_builder_url("https://one.example").unwrap()]);
+        let reported = vec![list(2, &["https://one.example"]), list(3, &[]), list(4, &[])];
+        let mut cluster = cluster();
+        BuilderFacts { own, reported, is_left_to_client: true }.show(&mut cluster, 1);
+        assert_eq!(cluster.gloas.builders.unwrap().support, [support("one.example", &[2], &[1])]);
     }
 
     #[test]

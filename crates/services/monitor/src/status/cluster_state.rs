@@ -471,6 +471,10 @@ impl ClusterState {
                 self.builders.own = Some(own);
                 self.builders.show(cluster, self.operator_number());
             }
+            ViewPart::BuildersOfClient => {
+                self.builders.is_left_to_client = true;
+                self.builders.show(cluster, self.operator_number());
+            }
             ViewPart::ReportedBuilders(reported) => {
                 self.builders.reported = reported;
                 self.builders.show(cluster, self.operator_number());

@@ -21,6 +21,8 @@ use super::dependencies::{Descriptions, ReportedSetup};
 pub enum ViewPart {
     /// The builders that this node signs requests for from Gloas on. Only sent if `builders` is on.
     OwnBuilders(Vec<Builder>),
+    /// A validator client signs the requests to builders, for a list that this node doesn't know.
+    BuildersOfClient,
     /// The builders that the operators report. Their origins don't have to be valid.
     ReportedBuilders(Vec<BuilderList>),
     /// The user has listed builders, but this cluster doesn't use them.

@@ -18,11 +18,13 @@ pub(super) fn builders_finding(cluster: &ClusterView) -> Finding {
     let closest = if gloas.lacks_builders { None } else { closest_below_threshold(cluster) };
     // An SSV operator can serve hundreds of committees for customers, all with the same list.
     let is_bad = (gloas.lacks_builders || closest.is_some()) && !cluster.for_customers;
+    // Sharing is optional, so builders that work may never be confirmed.
+    let may_work = closest.is_some_and(|count| count.may_have_threshold());
     Finding {
         cause: Cause::NoBuilders(cluster.id),
         cluster: Some(cluster.id),
         kind: AlertKind::NoBuilders { from_ms: gloas.from_ms.unwrap_or_default(), closest },
-        severity: Severity::Warning,
+        severity: if may_work { Severity::Info } else { Severity::Warning },
         verdict: AlertVerdict::bad_if(Some(is_bad && gloas.from_ms.is_some())),
         delays: if closest.is_some() { THRESHOLD_DELAYS } else { AT_ONCE },
         explained: false,

@@ -223,6 +223,7 @@ fn owner_is_told_unless_a_builder_is_known_to_have_a_threshold() {
 
     let unknown = builders_alert(owner_with_builder(&[1], &[3, 4])).unwrap();
     assert_eq!(unknown.title, "Your builders may not have enough operators");
+    assert_eq!([too_few.severity, unknown.severity], [Severity::Warning, Severity::Info]);
 
     assert_eq!(builders_alert(owner_with_builder(&[1, 2, 3], &[4])), None);
 }
