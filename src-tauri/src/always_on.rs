@@ -22,6 +22,7 @@ use tokio::process::Command;
 use tokio::time::sleep;
 
 use crate::launch::{Launcher, StartCause};
+use crate::nodes::local_node::ensure_no_unplanned_stop;
 use crate::program::windowless_command;
 
 /// The helper that the Linux package installs. pkexec runs it as root.
@@ -70,12 +71,14 @@ fn elevated_applescript(action: &str) -> String {
 }
 
 /// Turns the service on or off if `wanted` is given, and returns the service's current state.
+/// `is_held` says whether the app [holds](crate::nodes::local_node) the node.
 pub(crate) async fn always_on(
     wanted: Option<bool>,
     launcher: &Launcher,
+    is_held: bool,
 ) -> Result<Service, UiError> {
     if let Some(on) = wanted {
-        set_service(System::THIS, on, launcher).await?;
+        set_service(System::THIS, on, launcher, is_held).await?;
     }
 
     let state = run(&[launcher.program().into(), "service-state".into()]).await;
@@ -86,8 +89,16 @@ pub(crate) async fn always_on(
     })
 }
 
-async fn set_service(system: System, on: bool, launcher: &Launcher) -> Result<(), UiError> {
+async fn set_service(
+    system: System,
+    on: bool,
+    launcher: &Launcher,
+    is_held: bool,
+) -> Result<(), UiError> {
     if on {
+        if is_held {
+            ensure_no_unplanned_stop(launcher).await?;
+        }
         prepare_secrets_for_boot(launcher).await?;
     }
 
@@ -106,7 +117,7 @@ async fn set_service(system: System, on: bool, launcher: &Launcher) -> Result<()
     if !output.status.success() {
         // The command may have stopped the app's node before it failed. If no node is running right
         // now, start one again.
-        start_node_once_free(launcher, 0).await?;
+        start_node_once_free(launcher, 0, is_held).await?;
         return Err(failed(&errors.trim()));
     }
 
@@ -114,7 +125,7 @@ async fn set_service(system: System, on: bool, launcher: &Launcher) -> Result<()
         return Ok(());
     }
     // Without the service, it's the app's job again to run the node.
-    start_node_once_free(launcher, SERVICE_STOP_TIMEOUT_S).await
+    start_node_once_free(launcher, SERVICE_STOP_TIMEOUT_S, is_held).await
 }
 
 /// Moves the node's secrets out of the system's keychain, which is closed until the user signs in.
@@ -129,8 +140,16 @@ async fn prepare_secrets_for_boot(launcher: &Launcher) -> Result<(), UiError> {
 }
 
 /// Waits up to `seconds` for the running node to exit, and then starts the node from the app. Does
-/// nothing if a node is still running after that time, or if the owner has stopped the node.
-async fn start_node_once_free(launcher: &Launcher, seconds: u32) -> Result<(), UiError> {
+/// nothing if a node is still running after that time, if the owner has stopped the node, or if the
+/// app holds it.
+async fn start_node_once_free(
+    launcher: &Launcher,
+    seconds: u32,
+    is_held: bool,
+) -> Result<(), UiError> {
+    if is_held {
+        return Ok(());
+    }
     for waited in 0..=seconds {
         let node = Client::connect(launcher.folder(), Role::Window).await;
         if node.is_err_and(|error| error.code == ErrorCode::NotRunning) {
@@ -179,6 +198,20 @@ mod tests {
             ["pkexec", "/usr/lib/hearth/always-on", "install"],
             "a file that only root can change"
         );
+    }
+
+    // Shows: moved-keys
+    #[tokio::test]
+    async fn changing_the_service_does_not_start_a_held_node() {
+        let home = tempfile::tempdir().unwrap();
+        let launcher = Launcher::new(home.path().join("absent"), home.path().into());
+
+        // The program is missing, so any attempt to start it fails.
+        start_node_once_free(&launcher, 0, false).await.unwrap_err();
+        start_node_once_free(&launcher, 0, true).await.unwrap();
+
+        let refusal = set_service(System::THIS, true, &launcher, true).await.unwrap_err();
+        assert_eq!(refusal.code, ErrorCode::NotAllowed);
     }
 
     #[test]

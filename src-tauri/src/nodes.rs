@@ -111,10 +111,12 @@ impl Nodes {
         let (saved, shown) = Saved::read(&self.folder);
         self.list().holds_local = saved.holds_local;
 
-        for SavedServer { destination, is_new } in saved.servers {
+        for SavedServer { destination } in saved.servers {
             let Ok(destination) = destination.parse::<Destination>() else { continue };
             let is_shown = shown.as_ref() == Some(&destination);
             let login = if is_shown { login } else { Login::Automatic };
+            // Its node may have taken a seat while the app was closed.
+            let is_new = false;
             let server = Server::open(app, self.next_server_id(), destination, login, is_new);
             let node = Node::connect(app, Some(server));
 
@@ -207,11 +209,10 @@ impl Nodes {
 
     /// Records which new servers have a node by now. From then on, their silence is an outage.
     pub(crate) fn track_new_servers(&self) {
-        let list = self.list();
-        for node in &list.servers {
+        for node in &self.list().servers {
             let has_responded = node.connection.view.borrow().is_some();
-            if has_responded && node.server.as_ref().is_some_and(|server| server.end_setup()) {
-                self.try_to_save(&list);
+            if has_responded && let Some(server) = &node.server {
+                server.end_setup();
             }
         }
     }
@@ -255,10 +256,7 @@ impl Nodes {
 
     fn save(&self, list: &List) -> Result<(), UiError> {
         let servers = || list.servers.iter().filter_map(|node| node.server.as_ref());
-        let to_saved = |server: &Arc<Server>| SavedServer {
-            destination: server.name(),
-            is_new: server.is_new(),
-        };
+        let to_saved = |server: &Arc<Server>| SavedServer { destination: server.name() };
         let saved =
             Saved { servers: servers().map(to_saved).collect(), holds_local: list.holds_local };
         let shown = servers().find(|server| server.id == list.shown).map(|server| server.name());

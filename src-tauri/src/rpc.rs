@@ -197,7 +197,7 @@ async fn handle_for_local_node(
         }
         "app_always_on" => {
             let wanted = request.get("wanted").and_then(Value::as_bool);
-            return always_on(wanted, &launcher).await.map(|service| json!(service));
+            return Ok(json!(always_on(wanted, &launcher, nodes.holds_local()).await?));
         }
         "app_choose" => return choose(app, request).await,
         "app_stopped_log" => {

@@ -32,7 +32,8 @@ pub(crate) struct Server {
     /// The paths that the server's node has mentioned in its replies. They're paths on the server,
     /// and mean nothing on this computer.
     mentioned_paths: NamedFiles,
-    /// True from when the owner adds this server until its node first responds.
+    /// True from when the owner adds this server until its node first responds, its service is on,
+    /// or the app restarts.
     is_new: AtomicBool,
 }
 
@@ -127,9 +128,9 @@ impl Server {
         self.is_new.load(Ordering::Relaxed)
     }
 
-    /// Records that the server's node has responded. Returns whether that's the first time.
-    pub(crate) fn end_setup(&self) -> bool {
-        self.is_new.swap(false, Ordering::Relaxed)
+    /// Records that the server's node is expected to run from now on.
+    pub(crate) fn end_setup(&self) {
+        self.is_new.store(false, Ordering::Relaxed);
     }
 
     pub(crate) fn sign_out(&self) {

@@ -5,13 +5,17 @@
 //! - It had nothing to run when a server was added, so the app stopped it. The app starts it again
 //!   when the owner opens it.
 //! - Its keys may have moved to a server. Only the owner's click on *Start node* ends that.
+//!
+//! The *Always on* service knows nothing of a hold, and only obeys the node's own stop reason. So
+//! the app refuses to move on while a node with keys is down without one.
 
 use std::sync::atomic::Ordering;
 
 use hearth_api::client::Client;
 use hearth_api::commands::{FormingRequest, StatusRequest, StopRequest};
-use hearth_api::error::UiError;
+use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
+use hearth_text::text;
 use serde_json::Value;
 
 use super::Nodes;
@@ -49,7 +53,10 @@ impl Nodes {
                 node.stop(StopRequest { confirmed: true }).await.map(drop)
             }
             // The owner may be about to restore its backup on the server.
-            Activity::SilentWithKeys => self.hold_local(launcher),
+            Activity::SilentWithKeys => {
+                ensure_no_unplanned_stop(launcher).await?;
+                self.hold_local(launcher)
+            }
             Activity::InUse | Activity::SilentWithoutKeys => Ok(()),
         }
     }
@@ -62,6 +69,7 @@ impl Nodes {
         request: &Value,
     ) -> Result<(), UiError> {
         if restores_keys(command, request) && !launcher.lacks_keys().await {
+            ensure_no_unplanned_stop(launcher).await?;
             self.hold_local(launcher)?;
         }
         Ok(())
@@ -118,6 +126,19 @@ impl Nodes {
     }
 }
 
+/// Fails if the local node is down with keys, and a service would start it again.
+pub(crate) async fn ensure_no_unplanned_stop(launcher: &Launcher) -> Result<(), UiError> {
+    let is_down_with_keys = matches!(activity(launcher).await, Activity::SilentWithKeys);
+    if !is_down_with_keys || launcher.stop_reason().await.is_some() {
+        return Ok(());
+    }
+    Err(UiError {
+        message: text!("remote.localNode.message"),
+        remedy: text!("remote.localNode.remedy"),
+        ..UiError::new(ErrorCode::NotAllowed, None)
+    })
+}
+
 async fn activity(launcher: &Launcher) -> Activity {
     let Ok(mut node) = Client::connect(launcher.folder(), Role::Window).await else {
         let lacks_keys = launcher.lacks_keys().await;
@@ -140,10 +161,10 @@ async fn absence(launcher: &Launcher, is_held: bool) -> Option<Absence> {
     if is_held && reason.is_some() { Some(Absence::Stopped) } else { None }
 }
 
-/// Whether a command gives a node the key shares of a backup, or an SSV operator key.
+/// Whether a command gives a node the key shares of a backup or of Charon, or an SSV operator key.
 fn restores_keys(command: &str, request: &Value) -> bool {
     let action = request.get("action").and_then(Value::as_str);
-    matches!((command, action), ("bring_back", _) | ("ssv_operator", Some("import")))
+    matches!((command, action), ("bring_back" | "move_in", _) | ("ssv_operator", Some("import")))
 }
 
 #[cfg(test)]
@@ -151,6 +172,31 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[cfg(unix)]
+    fn silent_node(home: &std::path::Path, has_keys: &str, reason: &str) -> Launcher {
+        let program = home.join("hearth");
+        let script = format!("#!/bin/sh\ntest $1 = has-keys && echo {has_keys} || echo {reason}\n");
+        hearth_testkit::write_program(&program, &script);
+        Launcher::new(program, home.into())
+    }
+
+    // Shows: moved-keys
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn keys_cannot_move_from_a_node_that_a_reboot_would_start() {
+        for (has_keys, reason, expected) in [
+            ("yes", "", Err(ErrorCode::NotAllowed)),
+            ("", "", Err(ErrorCode::NotAllowed)),
+            ("yes", "owner", Ok(())),
+            ("yes", "export", Ok(())),
+            ("no", "", Ok(())),
+        ] {
+            let home = tempfile::tempdir().unwrap();
+            let found = ensure_no_unplanned_stop(&silent_node(home.path(), has_keys, reason)).await;
+            assert_eq!(found.map_err(|error| error.code), expected, "{has_keys} {reason}");
+        }
+    }
 
     // Shows: moved-keys
     #[tokio::test]
@@ -173,12 +219,7 @@ mod tests {
             ("yes", "", true, None),
         ] {
             let home = tempfile::tempdir().unwrap();
-            let program = home.path().join("hearth");
-            let script =
-                format!("#!/bin/sh\ntest $1 = has-keys && echo {has_keys} || echo {reason}\n");
-            hearth_testkit::write_program(&program, &script);
-
-            let launcher = Launcher::new(program, home.path().into());
+            let launcher = silent_node(home.path(), has_keys, reason);
             assert_eq!(absence(&launcher, is_held).await, expected, "{has_keys} {reason}");
         }
     }
@@ -188,13 +229,14 @@ mod tests {
     fn restoring_counts_as_a_move_and_testing_a_backup_does_not() {
         let commands = [
             ("bring_back", json!({})),
+            ("move_in", json!({})),
             ("ssv_operator", json!({"action": "import"})),
             ("ssv_operator", json!({"action": "create"})),
             ("practise_restore", json!({})),
         ];
         assert_eq!(
             commands.map(|(command, request)| restores_keys(command, &request)),
-            [true, true, false, false]
+            [true, true, true, false, false]
         );
     }
 }

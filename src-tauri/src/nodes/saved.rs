@@ -22,8 +22,6 @@ pub(super) struct Saved {
 #[derive(Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct SavedServer {
     pub(super) destination: String,
-    /// Whether its node has never responded.
-    pub(super) is_new: bool,
 }
 
 impl Saved {
@@ -43,7 +41,7 @@ impl Saved {
             && !saved.servers.iter().any(|server| server.destination == destination)
         {
             // An earlier version saved this server, and never started the local node beside it.
-            saved.servers.push(SavedServer { destination, is_new: false });
+            saved.servers.push(SavedServer { destination });
             saved.holds_local = true;
         }
         (saved, shown)
@@ -65,8 +63,8 @@ impl Saved {
 mod tests {
     use super::*;
 
-    fn server(destination: &str, is_new: bool) -> SavedServer {
-        SavedServer { destination: destination.into(), is_new }
+    fn server(destination: &str) -> SavedServer {
+        SavedServer { destination: destination.into() }
     }
 
     // Shows: moved-keys
@@ -76,7 +74,7 @@ mod tests {
         let recorded = "sam@node.example:2222";
         std::fs::write(folder.path().join("server.txt"), recorded).unwrap();
 
-        let expected = Saved { servers: vec![server(recorded, false)], holds_local: true };
+        let expected = Saved { servers: vec![server(recorded)], holds_local: true };
         assert_eq!(Saved::read(folder.path()), (expected, recorded.parse().ok()));
     }
 
@@ -93,9 +91,17 @@ mod tests {
     }
 
     #[test]
+    fn server_is_no_longer_new_after_a_restart() {
+        let folder = tempfile::tempdir().unwrap();
+        let recorded = r#"{"servers":[{"destination":"attic","is_new":true}],"holds_local":false}"#;
+        std::fs::write(folder.path().join("nodes.json"), recorded).unwrap();
+        assert_eq!(Saved::read(folder.path()).0.servers, [server("attic")]);
+    }
+
+    #[test]
     fn earlier_version_finds_the_shown_server() {
         let folder = tempfile::tempdir().unwrap();
-        let servers = vec![server("attic", false), server("office", true)];
+        let servers = vec![server("attic"), server("office")];
         let saved = Saved { servers, holds_local: false };
         saved.write(folder.path(), Some("office")).unwrap();
 
@@ -103,7 +109,7 @@ mod tests {
         assert_eq!(read("server.txt"), "office");
         assert_eq!(
             read("nodes.json"),
-            r#"{"servers":[{"destination":"attic","is_new":false},{"destination":"office","is_new":true}],"holds_local":false}"#
+            r#"{"servers":[{"destination":"attic"},{"destination":"office"}],"holds_local":false}"#
         );
         assert_eq!(Saved::read(folder.path()), (saved, "office".parse().ok()));
     }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::{LogsReply, LogsRequest};
-use hearth_remote::{Access, Download, ServerFacts, Task, pack};
+use hearth_remote::{Access, Download, ServerFacts, Service, Task, pack};
 use hearth_text::text;
 use hearth_wallet::{Ask, PlanSource};
 use serde::de::DeserializeOwned;
@@ -140,7 +140,11 @@ impl Server {
     }
 
     async fn facts(&self) -> Result<ServerFacts, UiError> {
-        self.link.session()?.task(Task::Facts).await
+        let facts: ServerFacts = self.link.session()?.task(Task::Facts).await?;
+        if facts.service == Service::On {
+            self.end_setup();
+        }
+        Ok(facts)
     }
 
     /// Runs a task on the server. If it fails, `remedy` tells the owner how to do it by hand.
