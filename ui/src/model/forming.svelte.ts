@@ -49,6 +49,11 @@ export class FormingModel {
   codeOf = $state<number | null>(null);
   /** Whether the planning form is currently asking for the operator's name. */
   asksName = $state(false);
+  /**
+   * The ID of the node's first cluster, if it has just been created by splitting keys. Its validators are active at
+   * once, so the node ends the guided setup before the backup step.
+   */
+  splitCluster = $state<string | null>(null);
   /** Network of the plan or invitation that was on the screen last. */
   previewedNetwork = $state<string | null>(null);
   /** The network that the Ethereum clients must follow. A plan from someone else doesn't name one at first. */

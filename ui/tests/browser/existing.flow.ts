@@ -120,6 +120,7 @@ describe("the owner of a validator", () => {
       await page.getByRole("textbox", { name: "Keystore folder" }).fill("~/.lighthouse/hoodi/validators");
       const command = await page.locator("main code").innerText();
       expect(command).toContain("scp -r ~/.lighthouse/hoodi/validators scp://");
+      await page.getByText("including every key and password. Delete ~/hearth-keystores on your server").waitFor();
       await splitUpToRemoval(window);
 
       expect(await page.locator("dialog code").innerText()).toBe(command);
@@ -129,7 +130,38 @@ describe("the owner of a validator", () => {
       expect(await findings(window)).toEqual([]);
       await press(page, "Check again", "Start the key ceremony");
       await pass(window, 9);
-      await page.getByText("Delete ~/hearth-keystores on your server").waitFor();
+      await page.getByText("Delete ~/hearth-keystores on your server. It has everything you copied").waitFor();
+    }));
+
+  test("isn't offered the history of an overruled server copy, and is told to delete the copy when leaving", () =>
+    within({ at: "/existing/1234567/split", scenario: "server:empty" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("radio", { name: "On this computer" }).check();
+      await page.getByRole("textbox", { name: "Keystore folder" }).fill("~/.lighthouse/hoodi/validators");
+      await splitUpToRemoval(window);
+      await press(page, "Check the folder");
+      await page.getByLabel("I've checked that no validator client").check();
+      await press(page, "Continue anyway");
+
+      await page.getByRole("alert").getByText("first copy is out of date").waitFor();
+      expect(await page.getByRole("textbox", { name: "Old client's signing history" }).inputValue()).toBe("");
+      const begin = page.getByRole("button", { name: "Start the key ceremony" });
+      expect(await begin.getAttribute("aria-disabled")).toBe("true");
+
+      await press(page, "Cancel this cluster…");
+      await page.getByRole("dialog").getByText("Delete ~/hearth-keystores on your server").waitFor();
+    }));
+
+  test("goes on to the backup step after the ceremony, although the validator is already active", () =>
+    within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await splitUpToRemoval(window);
+      await press(page, "Check again", "Start the key ceremony");
+      await pass(window, 12);
+      await press(page, "Continue");
+      await pass(window, 2);
+      await isAt(page, "Back up your key share");
+      expect(await currentStep(window)).toMatch(/^\d+ Back up$/);
     }));
 
   test("is warned about a pool's validator, and has to enter its fee recipient", () =>

@@ -119,7 +119,7 @@ export class FakeBackend implements Backend {
     );
     this.#forming = new FakeForming(
       () => this.clock.now(),
-      () => this.#form(),
+      (isSplit) => this.#form(isSplit),
       world.forming,
     );
     this.app = {
@@ -652,8 +652,14 @@ export class FakeBackend implements Backend {
   }
 
   /** Adds the cluster that was formed. */
-  #form(): FormedCluster {
+  #form(isSplit: boolean): FormedCluster {
     const { cluster, restart_needed } = this.#addCluster("", "queued");
+    // The next status shows that validators whose keys were split are already active, and have no backup.
+    const added = this.#find(cluster);
+    if (isSplit && added !== undefined) {
+      [added.stage, this.world.backedUp] = ["active", false];
+      this.#keys.delete(cluster);
+    }
     const validators = friends().validators.map(pubkeyOf);
     return { cluster, words: CLUSTER_WORDS, validators, restart_needed };
   }

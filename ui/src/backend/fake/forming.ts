@@ -144,7 +144,7 @@ export class FakeForming {
 
   constructor(
     readonly now: () => number,
-    readonly addCluster: () => FormedCluster,
+    readonly addCluster: (isSplit: boolean) => FormedCluster,
     start: FormingStart | null,
   ) {
     this.#next = now();
@@ -392,7 +392,7 @@ export class FakeForming {
         break;
       case "formed":
         all({ agreed: true, ready: true });
-        this.#formed = this.addCluster();
+        this.#formed = this.addCluster(false);
         break;
       case "refused":
         break;
@@ -449,7 +449,8 @@ export class FakeForming {
     const all = this.#seats.every((seat) => seat.named || seat.ready);
     if (this.#me !== 1 && this.#record === null && all && this.#begun === null && this.#formed === null)
       this.#begun = this.now();
-    if (this.#begun !== null && this.#step() > 7 && this.#formed === null) this.#formed = this.addCluster();
+    if (this.#begun !== null && this.#step() > 7 && this.#formed === null)
+      this.#formed = this.addCluster((this.#plan?.split.length ?? 0) > 0);
   }
 
   #fail(why: string): void {

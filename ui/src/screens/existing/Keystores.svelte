@@ -15,7 +15,7 @@
   import { Query } from "../../model/query.svelte";
   import CommandBox from "../server/CommandBox.svelte";
   import NextFooter from "./NextFooter.svelte";
-  import { COPY_FOLDER, copyFolderCommand, ORIGIN_DRAFT } from "./server-copy";
+  import { COPY_FOLDER, copyFolderCommand, ORIGIN_DRAFT, PRIVATE_FOLDER } from "./server-copy";
 
   /**
    * A form for opening the keystores of existing validators. It suggests the folders in which the node has found some.
@@ -110,6 +110,7 @@
     />
     <p>{t("split.copy.run")}</p>
     <CommandBox command={copyFolderCommand(origin, server.name ?? "")} />
+    <p><strong>{t("split.copy.everything", { folder: PRIVATE_FOLDER })}</strong></p>
   {:else}
     {#if places.length > 0}
       <div class="row">

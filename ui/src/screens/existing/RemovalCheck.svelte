@@ -11,13 +11,14 @@
   import { useApp } from "../../model/app.svelte";
   import { readDraft } from "../../model/draft.svelte";
   import CommandBox from "../server/CommandBox.svelte";
-  import { copyFolderCommand, isServerCopy, ORIGIN_DRAFT } from "./server-copy";
+  import { copyFolderCommand, isServerCopy, ORIGIN_DRAFT, PRIVATE_FOLDER } from "./server-copy";
 
   type Props = {
     pubkeys: readonly string[];
     /** Where the node opened the keystores. Older nodes don't report it. */
     folder: string | undefined;
-    onpassed: () => void;
+    /** `isCopyStale` means that the user overruled the check of a server's copy, which may never have been renewed. */
+    onpassed: (isCopyStale: boolean) => void;
     onclose: () => void;
   };
 
@@ -57,7 +58,7 @@
     if (isClosed) return;
     if (found.files.length + found.unchecked.length === 0) {
       app.toasts.show(t("split.check.passed"));
-      onpassed();
+      onpassed(false);
       return;
     }
     remaining = found;
@@ -87,6 +88,7 @@
     {#if isCopy}
       <p>{t("split.check.copyAgain")}</p>
       <CommandBox command={copyFolderCommand(origin, app.server.name ?? "")} />
+      <p class="small">{t("split.copy.everything", { folder: PRIVATE_FOLDER })}</p>
     {:else if remaining !== null}
       <p>{t("split.check.mayBeCopy")}</p>
     {/if}
@@ -96,7 +98,15 @@
         {remaining === null ? t("split.check.now") : t("split.check.again")}
       </Button>
       {#if remaining !== null}
-        <Button kind="danger" disabled={busy || !isOverruled} onclick={onpassed}>{t("split.check.anyway")}</Button>
+        <Button
+          kind="danger"
+          disabled={busy || !isOverruled}
+          onclick={() => {
+            onpassed(isCopy);
+          }}
+        >
+          {t("split.check.anyway")}
+        </Button>
       {/if}
       <Button kind="quiet" onclick={onclose}>{t("setup.back")}</Button>
     </div>

@@ -29,7 +29,8 @@
     after: string;
     /** Whether to look for the keys afterward. Turn this off if the split still has to read them from the folder. */
     checks?: boolean;
-    onremoved: () => void;
+    /** `isCopyStale` means that the server's copy of the folder may predate the removal. */
+    onremoved: (isCopyStale: boolean) => void;
     onclose: () => void;
   } = $props();
 
@@ -48,7 +49,7 @@
 
   function confirm(): void {
     if (checks) isChecking = true;
-    else onremoved();
+    else onremoved(false);
   }
 </script>
 

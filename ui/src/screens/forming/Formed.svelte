@@ -32,7 +32,9 @@
    */
   async function continueToCluster(cluster: string): Promise<void> {
     const isFirst = app.node.view?.clusters.every(({ id }) => id === cluster) === true;
-    const isGuided = isFirst && setupOf(app.node.view)?.guided === true && formed?.restart_needed === false;
+    const setup = setupOf(app.node.view);
+    const isGuided = isFirst && setup !== null && (setup.guided || isSplit) && formed?.restart_needed === false;
+    if (isGuided && isSplit) model.splitCluster = cluster;
     await model.act("leave_forming", { confirmed: false });
     app.router.go(isGuided ? screenAfter("keys", app) : { name: "cluster", cluster });
   }

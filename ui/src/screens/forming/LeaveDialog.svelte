@@ -6,6 +6,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { changeIn } from "../../model/key-shares";
+  import { isServerCopy, PRIVATE_FOLDER } from "../existing/server-copy";
   import { isOrganizer } from "./words";
 
   /**
@@ -41,6 +42,9 @@
 <Dialog title={texts.title} {onclose}>
   <div class="stack gap-4">
     <p>{mayHaveSplit ? t("split.leave") : texts.text}</p>
+    {#if isServerCopy(forming.keys_to_remove?.folder)}
+      <p><strong>{t("split.step.copy", { folder: PRIVATE_FOLDER })}</strong></p>
+    {/if}
     <div class="buttons">
       <Button kind="danger" disabled={busy} onclick={onleave}>{texts.act}</Button>
       <Button onclick={onclose}>{t("leave.stay")}</Button>

@@ -55,11 +55,15 @@
   const foundHistory = $derived(forming.old_history?.found ?? null);
   let enteredPath = $state<string | null>(null);
   let skipsHistory = $state(false);
+  /** Whether the history that the node found may have been copied while the old client was still signing. */
+  let isFoundStale = $state(false);
 
   /**
    * The path of the history. It defaults to the database that the node found, if Hearth can read it without an export.
    */
-  const historyPath = $derived(enteredPath ?? (foundHistory?.export === null ? foundHistory.path : ""));
+  const historyPath = $derived(
+    enteredPath ?? (foundHistory?.export === null && !isFoundStale ? foundHistory.path : ""),
+  );
   const lacksHistory = $derived(asksForHistory && !skipsHistory && historyPath.trim() === "");
 
   const statusText = $derived.by(() => {
@@ -109,6 +113,7 @@
     {#each failedHere(forming) as kind (kind)}
       {#if kind !== "reach"}<FixOwnCheck {kind} folder={forming.folder} />{/if}
     {/each}
+    {#if asksForHistory && isFoundStale}<p role="alert"><strong>{t("split.historyStale")}</strong></p>{/if}
     {#if asksForHistory}<OldHistory
         found={foundHistory}
         bind:path={() => historyPath, (path) => (enteredPath = path)}
@@ -145,7 +150,10 @@
     pubkeys={splitOf(forming.plan)}
     keys={forming.keys_to_remove}
     after={t("split.remove.stop")}
-    onremoved={() => (removal = "done")}
+    onremoved={(isCopyStale) => {
+      isFoundStale = isCopyStale;
+      removal = "done";
+    }}
     onclose={() => (removal = "due")}
   />
 {/if}

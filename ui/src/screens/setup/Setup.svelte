@@ -15,7 +15,7 @@
   import Continue from "./Continue.svelte";
   import FirstDuty from "./FirstDuty.svelte";
   import NameStep from "./NameStep.svelte";
-  import { pageOf } from "./path";
+  import { backsUpSplit, pageOf } from "./path";
   import PhoneStep from "./PhoneStep.svelte";
   import Question from "./Question.svelte";
 
@@ -49,6 +49,7 @@
     // setup.
     const isClusterStep = page === "backup" || page === "deposit";
     if (isClusterStep && setup?.committee === true) return { name: "committee" };
+    if (backsUpSplit({ router, node, newCluster })) return null;
     if (isClusterStep) return setup?.guided === true ? null : { name: "home" };
     if (page !== null) return null;
 

@@ -53,12 +53,23 @@ export function isConnecting({ place, router, server }: App): boolean {
   return router.route.name === "server" && server.shell !== null && (place.addsServer || place.isFirstConnection);
 }
 
+/** Whether the current screen is the backup step that follows a split, which outlasts the node's guided setup. */
+export function backsUpSplit({
+  router: { route },
+  node,
+  newCluster,
+}: Pick<App, "router" | "node" | "newCluster">): boolean {
+  const isBackupStep = route.name === "setup" && route.step === "backup";
+  return isBackupStep && newCluster.splitCluster !== null && newCluster.splitCluster === setupOf(node.view)?.cluster;
+}
+
 /** The setup step that the current screen belongs to. `null` outside the guided setup. */
 export function shownStep({ router, node, newCluster, committee, place }: App): SetupStepKind | null {
   const { route } = router;
   const { forming } = newCluster;
   if (route.name === "committee") return committee.unfinished && (currentStep(committee.unfinished)?.kind ?? null);
   if (route.name === "forming") return forming && changeIn(forming) === null ? STEP_OF_STAGE[forming.stage] : null;
+  if (backsUpSplit({ router, node, newCluster })) return "backup";
   if (setupOf(node.view)?.guided !== true) return null;
   if (route.name === "setup") return pageOf(route.step);
 
