@@ -4,6 +4,7 @@
 //! Source: the manuals and the path functions of Lighthouse, Teku, Nimbus, Lodestar, Prysm, Eth
 //! Docker and ethstaker-deposit-cli. Wagyu Key Gen has no default.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use hearth_model::split::{FoundHistory, KeystorePlace};
@@ -22,7 +23,8 @@ struct Program {
     /// The subfolder from which a client loads its keystores. `None` if they're only imported from
     /// this folder.
     loads: Option<&'static str>,
-    /// Where the signing history may be, relative to such a folder or to the home directory.
+    /// Where the signing history may be, relative to such a folder or to the home directory. The
+    /// first path is the client's database inside such a folder.
     histories: &'static [&'static str],
     /// The command that exports the signing history. `FOLDER` stands for the folder that was found.
     export: Option<&'static str>,
@@ -126,7 +128,7 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
     for Program { name, folders, keys, histories, export, .. } in PROGRAMS {
         let found = folders
             .iter()
-            .flat_map(|pattern| matching(home, &pattern.replace("{network}", network)));
+            .flat_map(|pattern| matching(home, &pattern.replace("{network}", network)).paths);
         for folder in found.filter(|folder| entries(&folder.join(keys)).next().is_some()) {
             let mut history =
                 histories.iter().flat_map(|path| [folder.join(path), home.join(path)]);
@@ -150,7 +152,8 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
 }
 
 /// Lists the default folders from which validator clients load keystores, for all networks. A
-/// folder is only left out if it's known not to exist.
+/// folder is only left out if it's known not to exist. If a folder on the way to them can't be read,
+/// it's listed in their place, so that searching it reports the error.
 pub(super) fn client_key_folders(home: &Path) -> Vec<PathBuf> {
     let mut folders = Vec::new();
     for program in PROGRAMS {
@@ -159,12 +162,33 @@ pub(super) fn client_key_folders(home: &Path) -> Vec<PathBuf> {
             let parts =
                 pattern.split('/').map(|part| if part.contains("{network}") { "*" } else { part });
             let found = matching(home, &Vec::from_iter(parts).join("/"));
-            folders.extend(found.iter().filter(|path| !path.is_file()).map(|it| it.join(loads)));
+            let data_folders = found.paths.iter().filter(|path| !path.is_file());
+            folders.extend(data_folders.map(|it| it.join(loads)));
+            folders.extend(found.unreadable);
         }
     }
 
     folders.retain(|folder| !matches!(folder.try_exists(), Ok(false)));
     folders
+}
+
+/// Whether `folder` is a validator client's data folder or the subfolder with its keystores, judging
+/// by whether the client's own database is exactly where that client keeps it.
+pub(super) fn is_client_folder(folder: &Path) -> bool {
+    let Ok(folder) = std::path::absolute(folder) else { return false };
+    PROGRAMS.iter().any(|program| {
+        let (Some(loads), Some(database)) = (program.loads, program.histories.first()) else {
+            return false;
+        };
+        let (loads, database) = (Path::new(loads), Path::new(database));
+
+        let as_data_folder = Some(folder.join(database));
+        // A folder that holds both the keystores and the database can have any name.
+        let among_keystores = database.strip_prefix(loads).ok().map(|name| folder.join(name));
+        let above = folder.ancestors().nth(loads.components().count());
+        let as_key_folder = above.filter(|_| folder.ends_with(loads)).map(|it| it.join(database));
+        [as_data_folder, among_keystores, as_key_folder].iter().flatten().any(|path| path.exists())
+    })
 }
 
 /// How many folders are searched for a history: the keystore folder and those above it. On Windows,
@@ -234,18 +258,33 @@ fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
         .map(|entry| entry.path())
 }
 
+/// The result of expanding a path pattern.
+struct Matches {
+    /// These may not exist.
+    paths: Vec<PathBuf>,
+    /// Folders that couldn't be listed, and may contain more matches.
+    unreadable: Vec<PathBuf>,
+}
+
+fn is_unreadable(folder: &Path) -> bool {
+    std::fs::read_dir(folder)
+        .is_err_and(|error| !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory))
+}
+
 /// Expands a path pattern under `home`. A component with `*` matches every name that contains the
-/// rest of that component. The paths returned may not exist.
-fn matching(home: &Path, pattern: &str) -> Vec<PathBuf> {
+/// rest of that component.
+fn matching(home: &Path, pattern: &str) -> Matches {
+    let mut unreadable = Vec::new();
     let mut paths = pattern.split('/').fold(vec![home.to_owned()], |paths, part| {
         if !part.contains('*') {
             return paths.iter().map(|path| path.join(part)).collect();
         }
+        unreadable.extend(paths.iter().filter(|path| is_unreadable(path)).cloned());
         let fits = |path: &PathBuf| super::found::name_of(path).contains(part.trim_matches('*'));
         paths.iter().flat_map(|path| entries(path)).filter(fits).collect()
     });
     paths.sort();
-    paths
+    Matches { paths, unreadable }
 }
 
 #[cfg(test)]

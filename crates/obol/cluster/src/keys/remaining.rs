@@ -10,7 +10,7 @@ use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 
 use super::found::Found;
-use super::places::{client_key_folders, history_near};
+use super::places::{client_key_folders, is_client_folder};
 use super::{KeyOrder, KeysError};
 
 /// The most entries that each list of the result has.
@@ -31,9 +31,9 @@ pub fn remaining_keys(
         }
     }
 
-    // A client's signing history stays when its keys are deleted. Without one, this is the output
-    // of a deposit tool or a copy, and an empty folder says nothing about the client.
-    if history_near(opened, "").is_none() {
+    // A client's database stays when its keys are deleted. Without one, this is the output of a
+    // deposit tool or a copy, and an empty folder says nothing about the client.
+    if !is_client_folder(opened) {
         remaining.unchecked.push(text!("split.remaining.noClient", folder = opened.display()));
     }
 
@@ -161,6 +161,42 @@ mod tests {
         let pubkey = validator_of(&key(1));
         home.write(&path, format!("---\n- enabled: false\n  voting_public_key: \"{pubkey}\"\n"));
         assert_eq!(home.look(LIGHTHOUSE), [vec![path], vec![]]);
+    }
+
+    #[test]
+    fn only_a_clients_own_database_in_its_usual_place_vouches_for_the_opened_folder() {
+        for (opened, history, is_of_client) in [
+            ("a", "a/validators/slashing_protection.sqlite", true),
+            ("a/validators", "a/validators/slashing_protection.sqlite3", true),
+            ("a/copy", "a/copy/slashing_protection.sqlite", true),
+            ("a/key-manager/local", "a/slashprotection/01.yml", true),
+            ("a/keystores", "a/validator-db/LOCK", true),
+            (".eth/validator_keys", ".eth/validator_keys/slashing_protection-0xa1--b2.json", false),
+            ("a/validator_keys", "a/combined-slashing-protection.json", false),
+            ("validator_keys", ".eth2/validator.db", false),
+            ("a/backup", "a/validator-db/LOCK", false),
+            ("a/backup", "a/validators/slashing_protection.sqlite", false),
+        ] {
+            let home = Home::new();
+            fs::create_dir_all(home.0.path().join(opened)).unwrap();
+            home.write(history, "");
+            let [_, unchecked] = home.look(opened);
+            let warning = format!("{opened} doesn't look like a validator client's");
+            let warns = unchecked.iter().any(|it| it.starts_with(&warning));
+            assert_eq!(warns, !is_of_client, "{opened} with {history}: {unchecked:?}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn default_folder_that_cannot_be_listed_is_unchecked() {
+        let home = Home(tempfile::tempdir().unwrap());
+        home.write("opened/slashing_protection.sqlite", "");
+        // Unlike missing permissions, a link to itself also stops root.
+        std::os::unix::fs::symlink(".lighthouse", home.0.path().join(".lighthouse")).unwrap();
+        let [_, unchecked] = home.look("opened");
+        assert_eq!(unchecked.len(), 1, "{unchecked:?}");
+        assert!(unchecked[0].starts_with("cannot read .lighthouse"), "{unchecked:?}");
     }
 
     #[test]
