@@ -534,17 +534,13 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         assert_ends(
             sam.continue_in_terminal("yes\n"),
             false,
-            &["validator 0 ", "solo", "will be slashed", "hasn't been started"],
+            &["validator 0 ", "solo", "will be slashed", "still there", "hasn't been started"],
         );
+        std::fs::remove_file(folder.join("keystore-0.json")).expect("the folder is ours");
         assert_ends(
-            sam.continue_in_terminal("keys removed\n\ncontinue anyway\nabsent.json\n\n"),
+            sam.continue_in_terminal("keys removed\nabsent.json\n\n"),
             true,
-            &[
-                "the keys are still there",
-                "can't be used",
-                "Every operator has",
-                "Don't make a deposit",
-            ],
+            &["can't be used", "Every operator has", "Don't make a deposit"],
         );
     } else {
         lobby.start_ceremony().await;

@@ -17,7 +17,7 @@ use crate::prompt::{answer, ask_to_confirm};
 
 /// What the user has to type to confirm that they've removed the keys.
 const PHRASE: &str = "keys removed";
-/// What the user has to type if Hearth still finds the keys, or can't look for them.
+/// What the user has to type if Hearth still finds the keys after that.
 const OVERRIDE_PHRASE: &str = "continue anyway";
 
 /// The validators that the owner has chosen with `--split-validators`.
@@ -98,31 +98,49 @@ impl Choice {
     }
 }
 
-/// Has the owner confirm the removal, and then looks for the keys. `folder` is where the keystores
-/// were opened, which older nodes don't report.
+/// Has the owner confirm the removal, and looks for the keys before and after that. `folder` is where
+/// the keystores were opened, which older nodes don't report.
 pub(crate) fn confirms_removal(folder: Option<&Path>, validators: &[ValidatorPubkey]) -> bool {
-    if !ask_to_confirm(&format!("Type \"{PHRASE}\" to continue:"), PHRASE) {
+    let home = std::env::home_dir();
+    let look = || match folder {
+        Some(folder) => remaining_keys(folder, validators, home.as_deref()),
+        None => RemainingKeys {
+            files: Vec::new(),
+            unchecked: vec!["the node didn't say where the keystores came from".to_owned()],
+        },
+    };
+    let confirm = || ask_to_confirm(&format!("Type \"{PHRASE}\" to continue:"), PHRASE);
+    let question = format!("Press Enter to check again, or type \"{OVERRIDE_PHRASE}\":");
+    removal_dialog(look, output::stderr_line, confirm, || answer(&question))
+}
+
+/// Scripts only give one answer, so there's no second question unless a key is actually found.
+/// `confirm` only succeeds at a terminal.
+fn removal_dialog(
+    mut look: impl FnMut() -> RemainingKeys,
+    mut warn: impl FnMut(String),
+    confirm: impl FnOnce() -> bool,
+    mut ask_again: impl FnMut() -> Option<String>,
+) -> bool {
+    let mut finds_keys = || {
+        let remaining = look();
+        if let Some(warning) = remaining_warning(&remaining) {
+            warn(warning);
+        }
+        !remaining.files.is_empty()
+    };
+
+    finds_keys();
+    if !confirm() {
         return false;
     }
-
-    let home = std::env::home_dir();
-    let question = format!("Press Enter to check again, or type \"{OVERRIDE_PHRASE}\":");
-    loop {
-        let remaining = match folder {
-            Some(folder) => remaining_keys(folder, validators, home.as_deref()),
-            None => RemainingKeys {
-                files: Vec::new(),
-                unchecked: vec!["the node didn't say where the keystores came from".to_owned()],
-            },
-        };
-        let Some(warning) = remaining_warning(&remaining) else { return true };
-
-        output::stderr_line(warning);
-        let Some(typed) = answer(&question) else { return false };
+    while finds_keys() {
+        let Some(typed) = ask_again() else { return false };
         if typed.trim().eq_ignore_ascii_case(OVERRIDE_PHRASE) {
-            return true;
+            break;
         }
     }
+    true
 }
 
 /// Returns `None` if the search found no key, and could look everywhere.
@@ -207,6 +225,37 @@ mod tests {
         ] {
             let shown = remaining_warning(&RemainingKeys { files, unchecked }).unwrap();
             assert!(shown.contains(expected) && shown.contains("slashed"), "{shown}");
+        }
+    }
+
+    #[test]
+    fn warning_comes_before_the_prompt_and_only_a_found_key_asks_again() {
+        let some = || vec!["/old/keys".to_owned()];
+        let found = || RemainingKeys { files: some(), unchecked: Vec::new() };
+        let unknown = || RemainingKeys { files: Vec::new(), unchecked: some() };
+        let gone = RemainingKeys::default;
+        for (looks, typed, expected, continues) in [
+            (vec![gone(), gone()], None, "prompt", true),
+            (vec![found(), gone()], None, "warning prompt", true),
+            (vec![unknown(), unknown()], None, "warning prompt warning", true),
+            (vec![found(), found()], None, "warning prompt warning again", false),
+            (vec![found(), found(), gone()], Some("\n"), "warning prompt warning again", true),
+            (vec![gone(), found()], Some("continue anyway\n"), "prompt warning again", true),
+        ] {
+            let shown = std::cell::RefCell::new(Vec::new());
+            let show = |what: &'static str| shown.borrow_mut().push(what);
+            let mut looks = looks.into_iter();
+            let confirm = || {
+                show("prompt");
+                true
+            };
+            let ask_again = || {
+                show("again");
+                typed.map(str::to_owned)
+            };
+            let result =
+                removal_dialog(|| looks.next().unwrap(), |_| show("warning"), confirm, ask_again);
+            assert_eq!((shown.borrow().join(" ").as_str(), result), (expected, continues));
         }
     }
 
