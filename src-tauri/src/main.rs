@@ -2,7 +2,7 @@
 //!
 //! The app performs no validator duties. Those belong to the *node* (`hearth run`), a separate
 //! process that keeps running after the app quits. It watches all of the owner's [`nodes`]: the one
-//! on this computer, and one on each [`server`] that it reaches over SSH. The window shows one of
+//! on this computer, and one on each server that it reaches over SSH. The window shows one of
 //! them at a time, or a simulated one in a [`practice`] run.
 //!
 //! The *page* is the web UI in the window (`ui/`), and the *owner* is the person who runs the node.
@@ -12,8 +12,8 @@
 //!
 //! ```text
 //! rpc, node_connection     the page's requests, and the events that it gets back
-//! nodes, shown_node        the owner's nodes, and which one the window shows
-//! server, practice         a node on a server, and a practice run
+//! nodes                    the owner's nodes and servers, and which one the window shows
+//! practice                 a practice run
 //! launch, supervise        starting the local node, and restarting it after a crash
 //! always_on, login         starting the node at boot, and the app at sign-in
 //! window, closing          the window, and quitting on a desktop that has no tray
@@ -49,8 +49,6 @@ mod program;
 mod report;
 mod rpc;
 mod seat_command;
-mod server;
-mod shown_node;
 mod supervise;
 mod tray;
 mod wallet;
@@ -73,8 +71,8 @@ use tauri_plugin_window_state::StateFlags;
 use launch::{Launcher, StartCause};
 use named_files::NamedFiles;
 use nodes::Nodes;
+use nodes::shown_node::{self, ShownNode, open_own};
 use practice::PracticeKind;
-use shown_node::{ShownNode, open_own};
 use tray::TrayState;
 use window::{PendingNavigation, Placement};
 

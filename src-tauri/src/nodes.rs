@@ -6,10 +6,13 @@
 
 pub(crate) mod local_node;
 mod saved;
+pub(crate) mod server;
+pub(crate) mod shown_node;
 pub(crate) mod standing;
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_remote::{Destination, Login};
@@ -19,10 +22,10 @@ use tauri::{AppHandle, Emitter, Manager};
 use crate::launch::Launcher;
 use crate::node_connection::{Endpoint, NodeConnection};
 use crate::report::CollectedReport;
-use crate::server::Server;
-use crate::shown_node::connect;
 use crate::wallet::WalletHandle;
 use saved::{Saved, SavedServer};
+use server::Server;
+use shown_node::connect;
 use standing::{Absence, Observation, Standing};
 
 /// The ID of the node on this computer.
@@ -282,4 +285,9 @@ impl Nodes {
 pub(crate) fn emit_list(app: &AppHandle, list: &[ListedNode]) {
     // It's fine if nothing is listening, because a page asks for the list when it loads.
     let _unheard = app.emit("nodes", list);
+}
+
+pub(crate) fn now_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }

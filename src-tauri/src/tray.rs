@@ -15,7 +15,7 @@ mod server;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use tauri::image::Image;
 use tauri::menu::{IsMenuItem, Menu, MenuItem, PredefinedMenuItem, Submenu};
@@ -25,9 +25,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::launch::Launcher;
 use crate::nodes::local_node::Circumstances;
-use crate::nodes::{Nodes, emit_list};
+use crate::nodes::shown_node::{ShownNode, open_own};
+use crate::nodes::{Nodes, emit_list, now_ms};
 use crate::notify::{Desktop, NotificationUpdate, Notifier};
-use crate::shown_node::{ShownNode, open_own};
 use crate::{clipboard, window};
 use model::{MenuAction, MenuLine, TrayModel, status_for_chat};
 use nodes::combined;
@@ -77,11 +77,6 @@ fn copy_status(app: &AppHandle, id: u64) {
     if !clipboard::copy(&status_for_chat(node.linked_view(), node.node_ms(now_ms()))) {
         tracing::warn!("cannot copy to the clipboard");
     }
-}
-
-pub(crate) fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Adds the tray icon. Call this on the main thread. Without a tray, this only logs a message.

@@ -106,8 +106,7 @@ impl EmptyNode {
     }
 }
 
-// Shows: hostile-server
-// Shows: separate-nodes
+// Shows: hostile-server, separate-nodes
 #[tokio::test(flavor = "multi_thread")]
 async fn invited_friend_takes_the_seat_on_a_server_and_trusts_it_with_neither_wallet_nor_files() {
     let Some(app) = std::env::var_os("HEARTH_APP") else { return hearth_testkit::missing(NO_APP) };

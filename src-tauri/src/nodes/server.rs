@@ -16,7 +16,7 @@ use crate::launch::Launcher;
 use crate::named_files::NamedFiles;
 use crate::node_connection::Endpoint;
 use crate::nodes::Nodes;
-use crate::shown_node::show;
+use crate::nodes::shown_node::show;
 use crate::wallet::parse;
 
 /// A server, and the app's SSH connection to it.

@@ -14,9 +14,8 @@ use tauri::{AppHandle, Emitter, Manager};
 
 use crate::launch::Launcher;
 use crate::node_connection::{self, Endpoint, NodeConnection};
-use crate::nodes::{Node, Nodes};
+use crate::nodes::{Node, Nodes, now_ms};
 use crate::practice::{Practice, PracticeKind};
-use crate::tray::now_ms;
 use crate::window;
 
 /// The practice run that the window shows.
