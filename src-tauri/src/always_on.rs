@@ -22,7 +22,7 @@ use tokio::process::Command;
 use tokio::time::sleep;
 
 use crate::launch::{Launcher, StartCause};
-use crate::nodes::local_node::ensure_no_unplanned_stop;
+use crate::nodes::local_node::is_down_with_keys;
 use crate::program::windowless_command;
 
 /// The helper that the Linux package installs. pkexec runs it as root.
@@ -81,12 +81,26 @@ pub(crate) async fn always_on(
         set_service(System::THIS, on, launcher, is_held).await?;
     }
 
-    let state = run(&[launcher.program().into(), "service-state".into()]).await;
-    Ok(match state.as_ref().map(|output| output.stdout.trim_ascii()) {
-        Ok(b"on") => Service::On,
-        Ok(b"off") => Service::Off,
-        _ => Service::Missing,
-    })
+    Ok(launcher.service().await.unwrap_or(Service::Missing))
+}
+
+impl Launcher {
+    /// The state of the service, or `None` if the `hearth` binary doesn't tell.
+    pub(crate) async fn service(&self) -> Option<Service> {
+        let output = run(&[self.program().into(), "service-state".into()]).await.ok()?;
+        match output.stdout.trim_ascii() {
+            b"on" => Some(Service::On),
+            b"off" => Some(Service::Off),
+            b"missing" => Some(Service::Missing),
+            _ => None,
+        }
+    }
+}
+
+/// Whether the node is down with keys that may be in use on a server or in another client.
+async fn must_stay_off(launcher: &Launcher, is_held: bool) -> bool {
+    let may_have_moved = is_held || launcher.stop_reason().await == Some("export");
+    may_have_moved && is_down_with_keys(launcher).await
 }
 
 async fn set_service(
@@ -95,9 +109,15 @@ async fn set_service(
     launcher: &Launcher,
     is_held: bool,
 ) -> Result<(), UiError> {
+    let stays_off = must_stay_off(launcher, is_held).await;
     if on {
-        if is_held {
-            ensure_no_unplanned_stop(launcher).await?;
+        // Turning the service on counts as the owner's start, which overrides any stop reason.
+        if stays_off {
+            return Err(UiError {
+                message: text!("alwaysOn.movedKeys.message"),
+                remedy: text!("alwaysOn.movedKeys.remedy"),
+                ..UiError::new(ErrorCode::NotAllowed, None)
+            });
         }
         prepare_secrets_for_boot(launcher).await?;
     }
@@ -117,7 +137,7 @@ async fn set_service(
     if !output.status.success() {
         // The command may have stopped the app's node before it failed. If no node is running right
         // now, start one again.
-        start_node_once_free(launcher, 0, is_held).await?;
+        start_node_once_free(launcher, 0, stays_off).await?;
         return Err(failed(&errors.trim()));
     }
 
@@ -125,7 +145,7 @@ async fn set_service(
         return Ok(());
     }
     // Without the service, it's the app's job again to run the node.
-    start_node_once_free(launcher, SERVICE_STOP_TIMEOUT_S, is_held).await
+    start_node_once_free(launcher, SERVICE_STOP_TIMEOUT_S, stays_off).await
 }
 
 /// Moves the node's secrets out of the system's keychain, which is closed until the user signs in.
@@ -140,14 +160,14 @@ async fn prepare_secrets_for_boot(launcher: &Launcher) -> Result<(), UiError> {
 }
 
 /// Waits up to `seconds` for the running node to exit, and then starts the node from the app. Does
-/// nothing if a node is still running after that time, if the owner has stopped the node, or if the
-/// app holds it.
+/// nothing if a node is still running after that time, if the owner has stopped the node, or if it
+/// [must stay off](must_stay_off).
 async fn start_node_once_free(
     launcher: &Launcher,
     seconds: u32,
-    is_held: bool,
+    stays_off: bool,
 ) -> Result<(), UiError> {
-    if is_held {
+    if stays_off {
         return Ok(());
     }
     for waited in 0..=seconds {
@@ -212,6 +232,23 @@ mod tests {
 
         let refusal = set_service(System::THIS, true, &launcher, true).await.unwrap_err();
         assert_eq!(refusal.code, ErrorCode::NotAllowed);
+    }
+
+    // Shows: moved-keys
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn node_whose_keys_may_have_moved_stays_off_however_it_stopped() {
+        for (has_keys, reason, is_held, expected) in [
+            ("yes", "owner", true, true),
+            ("yes", "", true, true),
+            ("yes", "export", false, true),
+            ("yes", "owner", false, false),
+            ("no", "owner", true, false),
+        ] {
+            let home = tempfile::tempdir().unwrap();
+            let launcher = Launcher::of_silent_node(home.path(), has_keys, reason, "off");
+            assert_eq!(must_stay_off(&launcher, is_held).await, expected, "{has_keys} {reason}");
+        }
     }
 
     #[test]

@@ -180,6 +180,20 @@ fn create_private(folder: &Path) -> std::io::Result<()> {
 }
 
 #[cfg(all(test, unix))]
+impl Launcher {
+    /// A launcher for a node that isn't running, whose binary gives these answers.
+    pub(crate) fn of_silent_node(home: &Path, has_keys: &str, reason: &str, service: &str) -> Self {
+        let program = home.join("hearth");
+        let script = format!(
+            "#!/bin/sh\ncase $1 in\nhas-keys) echo {has_keys};;\nstop-reason) echo {reason};;\n\
+             service-state) echo {service};;\nesac\n"
+        );
+        hearth_testkit::write_program(&program, &script);
+        Self::new(program, home.into())
+    }
+}
+
+#[cfg(all(test, unix))]
 mod tests {
     use super::*;
 

@@ -7,7 +7,7 @@
 //! - Its keys may have moved to a server. Only the owner's click on *Start node* ends that.
 //!
 //! The *Always on* service knows nothing of a hold, and only obeys the node's own stop reason. So
-//! the app refuses to move on while a node with keys is down without one.
+//! the app refuses to move on while the service would restart a node with keys that is down.
 
 use std::sync::atomic::Ordering;
 
@@ -15,6 +15,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::{FormingRequest, StatusRequest, StopRequest};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
+use hearth_remote::Service;
 use hearth_text::text;
 use serde_json::Value;
 
@@ -127,16 +128,24 @@ impl Nodes {
 }
 
 /// Fails if the local node is down with keys, and a service would start it again.
-pub(crate) async fn ensure_no_unplanned_stop(launcher: &Launcher) -> Result<(), UiError> {
-    let is_down_with_keys = matches!(activity(launcher).await, Activity::SilentWithKeys);
-    if !is_down_with_keys || launcher.stop_reason().await.is_some() {
+async fn ensure_no_unplanned_stop(launcher: &Launcher) -> Result<(), UiError> {
+    if !is_down_with_keys(launcher).await || launcher.stop_reason().await.is_some() {
         return Ok(());
     }
+    // A node that can't start can't be stopped either, so this is its owner's way out.
+    if matches!(launcher.service().await, Some(Service::Off | Service::Missing)) {
+        return Ok(());
+    }
+
     Err(UiError {
         message: text!("remote.localNode.message"),
         remedy: text!("remote.localNode.remedy"),
         ..UiError::new(ErrorCode::NotAllowed, None)
     })
+}
+
+pub(crate) async fn is_down_with_keys(launcher: &Launcher) -> bool {
+    matches!(activity(launcher).await, Activity::SilentWithKeys)
 }
 
 async fn activity(launcher: &Launcher) -> Activity {
@@ -173,28 +182,24 @@ mod tests {
 
     use super::*;
 
-    #[cfg(unix)]
-    fn silent_node(home: &std::path::Path, has_keys: &str, reason: &str) -> Launcher {
-        let program = home.join("hearth");
-        let script = format!("#!/bin/sh\ntest $1 = has-keys && echo {has_keys} || echo {reason}\n");
-        hearth_testkit::write_program(&program, &script);
-        Launcher::new(program, home.into())
-    }
-
     // Shows: moved-keys
     #[cfg(unix)]
     #[tokio::test]
     async fn keys_cannot_move_from_a_node_that_a_reboot_would_start() {
-        for (has_keys, reason, expected) in [
-            ("yes", "", Err(ErrorCode::NotAllowed)),
-            ("", "", Err(ErrorCode::NotAllowed)),
-            ("yes", "owner", Ok(())),
-            ("yes", "export", Ok(())),
-            ("no", "", Ok(())),
+        for (has_keys, reason, service, expected) in [
+            ("yes", "", "on", Err(ErrorCode::NotAllowed)),
+            ("yes", "", "", Err(ErrorCode::NotAllowed)),
+            ("", "", "on", Err(ErrorCode::NotAllowed)),
+            ("yes", "owner", "on", Ok(())),
+            ("yes", "export", "on", Ok(())),
+            ("no", "", "on", Ok(())),
+            ("yes", "", "off", Ok(())),
+            ("yes", "", "missing", Ok(())),
         ] {
             let home = tempfile::tempdir().unwrap();
-            let found = ensure_no_unplanned_stop(&silent_node(home.path(), has_keys, reason)).await;
-            assert_eq!(found.map_err(|error| error.code), expected, "{has_keys} {reason}");
+            let launcher = Launcher::of_silent_node(home.path(), has_keys, reason, service);
+            let found = ensure_no_unplanned_stop(&launcher).await.map_err(|error| error.code);
+            assert_eq!(found, expected, "{has_keys} {reason} {service}");
         }
     }
 
@@ -219,7 +224,7 @@ mod tests {
             ("yes", "", true, None),
         ] {
             let home = tempfile::tempdir().unwrap();
-            let launcher = silent_node(home.path(), has_keys, reason);
+            let launcher = Launcher::of_silent_node(home.path(), has_keys, reason, "off");
             assert_eq!(absence(&launcher, is_held).await, expected, "{has_keys} {reason}");
         }
     }
