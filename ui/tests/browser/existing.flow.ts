@@ -109,7 +109,12 @@ describe("the owner of a validator", () => {
       await page.getByRole("alert").getByText("can't tell whether the keys are gone").waitFor();
       expect(await page.getByRole("button", { name: "Continue anyway" }).getAttribute("aria-disabled")).toBe("true");
       await page.getByLabel("I've checked that no validator client").check();
-      await press(page, "Continue anyway", "Start the key ceremony");
+      await press(page, "Continue anyway");
+
+      const history = page.getByRole("textbox", { name: "Old client's signing history" });
+      expect(await history.inputValue(), "the folder may be an old copy").toBe("");
+      await history.fill("/home/sam/prysm/export.json");
+      await press(page, "Start the key ceremony");
       await isAt(page, "Creating the keys");
     }));
 
@@ -143,7 +148,7 @@ describe("the owner of a validator", () => {
       await page.getByLabel("I've checked that no validator client").check();
       await press(page, "Continue anyway");
 
-      await page.getByRole("alert").getByText("first copy is out of date").waitFor();
+      await page.getByRole("alert").getByText("its signing history is out of date").waitFor();
       expect(await page.getByRole("textbox", { name: "Old client's signing history" }).inputValue()).toBe("");
       const begin = page.getByRole("button", { name: "Start the key ceremony" });
       expect(await begin.getAttribute("aria-disabled")).toBe("true");

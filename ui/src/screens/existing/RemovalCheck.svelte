@@ -17,7 +17,7 @@
     pubkeys: readonly string[];
     /** Where the node opened the keystores. Older nodes don't report it. */
     folder: string | undefined;
-    /** `isCopyStale` means that the user overruled the check of a server's copy, which may never have been renewed. */
+    /** `isCopyStale` means that the user overruled the check, so the folder may be a copy that was never renewed. */
     onpassed: (isCopyStale: boolean) => void;
     onclose: () => void;
   };
@@ -102,7 +102,7 @@
           kind="danger"
           disabled={busy || !isOverruled}
           onclick={() => {
-            onpassed(isCopy);
+            onpassed(true);
           }}
         >
           {t("split.check.anyway")}

@@ -29,7 +29,7 @@
     after: string;
     /** Whether to look for the keys afterward. Turn this off if the split still has to read them from the folder. */
     checks?: boolean;
-    /** `isCopyStale` means that the server's copy of the folder may predate the removal. */
+    /** `isCopyStale` means that the folder may be a copy that predates the removal. */
     onremoved: (isCopyStale: boolean) => void;
     onclose: () => void;
   } = $props();
