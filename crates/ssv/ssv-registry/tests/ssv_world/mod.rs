@@ -307,6 +307,8 @@ impl Contract {
                     Err(json!({ "code": 3, "message": "execution reverted", "data": data }))
                 }
             },
+            // The node asks about upcoming forks, which not every client can answer.
+            "eth_config" => Err(json!({ "code": -32_601, "message": "method not found" })),
             other => panic!("{other}"),
         };
         match result {
