@@ -69,7 +69,8 @@ fn documented_commands_have_valid_options() {
     for name in pages_in("") {
         let page = page(&name).replace("\\\n", " ");
         let blocks = page.lines().filter(|line| line.starts_with("    "));
-        for line in blocks.filter_map(|line| line.trim_start().strip_prefix("hearth ")) {
+        let commands = blocks.flat_map(|line| line.split(" && "));
+        for line in commands.filter_map(|line| line.trim_start().strip_prefix("hearth ")) {
             // A comment or a file for the output can follow.
             let command = line.split(" #").next().unwrap().split(" > ").next().unwrap();
             // Placeholders such as 0x… are no valid values.
