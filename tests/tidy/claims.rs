@@ -10,14 +10,11 @@ use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_api::slashings::known_slashings;
 
 /// Pages with claims.
-const PAGES: [&str; 4] = [
-    "docs/internals/security.md",
-    "docs/internals/fault-tolerance.md",
-    SLASHING_PROTECTION,
-    WHO_CAN_DO_WHAT,
-];
+const PAGES: [&str; 3] = [SECURITY, "docs/internals/fault-tolerance.md", SLASHING_PROTECTION];
+const SECURITY: &str = "docs/internals/security.md";
 const SLASHING_PROTECTION: &str = "docs/internals/slashing-protection.md";
-const WHO_CAN_DO_WHAT: &str = "docs/internals/who-can-do-what.md";
+/// Heading of a section of [`SECURITY`], on a line of its own.
+const WHO_CAN_DO_WHAT: &str = "\n## Who can do what to the stake\n";
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -72,6 +69,14 @@ fn claims(page: &str) -> Vec<&str> {
     claims
 }
 
+/// The security page's section on who can do what, without its heading.
+fn who_can_do_what() -> String {
+    let page = std::fs::read_to_string(root().join(SECURITY)).expect("a page of the project");
+    let page = page.replace("\r\n", "\n");
+    let (_, rest) = page.split_once(WHO_CAN_DO_WHAT).expect("the section on who can do what");
+    rest.split_once("\n## ").map_or(rest, |(section, _)| section).to_owned()
+}
+
 #[test]
 fn claims_have_tests_and_marked_tests_have_claims() {
     let shown = shown_by_tests();
@@ -115,8 +120,9 @@ fn page_on_slashing_protection_has_exactly_the_known_slashings() {
 // Shows: usual-thresholds
 #[test]
 fn pages_have_the_thresholds_of_the_program() {
-    for name in [WHO_CAN_DO_WHAT, "docs/how-it-works.md"] {
-        let page = std::fs::read_to_string(root().join(name)).expect("a page of the project");
+    let guide = "docs/how-it-works.md";
+    let guide_text = std::fs::read_to_string(root().join(guide)).expect("a page of the project");
+    for (name, page) in [(SECURITY, who_can_do_what()), (guide, guide_text)] {
         for operators in [3_u8, 4, 7, 10] {
             let needed = hearth_types::Threshold::default_for(operators).count();
             let row = format!("| {operators} | {needed} | {} |", usize::from(operators) - needed);
@@ -126,11 +132,11 @@ fn pages_have_the_thresholds_of_the_program() {
 }
 
 #[test]
-fn page_on_who_can_do_what_states_nothing_outside_its_tables() {
-    let page =
-        std::fs::read_to_string(root().join(WHO_CAN_DO_WHAT)).expect("a page of the project");
-    let text: Vec<&str> =
-        page.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
-    // Two lines explain the page. Each table has two lines of heading.
-    assert_eq!(text.len(), 2 + 2 * page.matches("| test |").count() + claims(&page).len());
+fn section_on_who_can_do_what_states_nothing_outside_its_tables() {
+    let section = who_can_do_what();
+    let rows = claims(&section).len();
+    assert!(rows > 10, "{rows} claims");
+    let text = section.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    // Two lines explain the section. Each table has two lines of heading.
+    assert_eq!(text.count(), 2 + 2 * section.matches("| Test |").count() + rows);
 }
