@@ -362,8 +362,8 @@ impl Owner {
 
 /// Options of `hearth cluster create` in the manual, with the values of the test.
 fn split_of_the_manual() -> String {
-    let page =
-        std::fs::read_to_string(workspace().join("docs/terminal.md")).expect("the page exists");
+    let page = std::fs::read_to_string(workspace().join("docs/existing-validator.md"))
+        .expect("the page exists");
     let options = page
         .lines()
         .find_map(|line| line.strip_prefix("    hearth cluster create "))
