@@ -245,7 +245,7 @@ mod tests {
 
     #[test]
     fn manual_names_each_fact_as_the_command_does() {
-        let page = include_str!("../../../../../docs/terminal.md");
+        let page = include_str!("../../../../../docs/privacy.md");
         for fact in NodeFact::ALL {
             assert!(page.contains(&format!("`{}`", name(fact))), "{fact:?}");
         }

@@ -72,7 +72,10 @@ mod manual {
     #[test]
     fn manual_lists_every_alert() {
         let mut page = String::from(
-            "# Alerts\n\nNames and numbers are examples. `hearth alerts fix CODE` shows the steps against an alert.\n\n\
+            "# Alerts\n\n\
+             The names and numbers in this list are examples. While an alert is active, \
+             `hearth alerts fix CODE` walks you through fixing it. To read the steps for every alert, \
+             run `hearth alerts handbook`.\n\n\
              | Alert | Code | Condition | What to do |\n| --- | --- | --- | --- |\n",
         );
         let mut listed = BTreeSet::new();
