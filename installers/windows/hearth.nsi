@@ -101,7 +101,7 @@ Section
   !insertmacro MoveAway "hearth-app.exe"
 
   SetOutPath "$INSTDIR"
-  File "*.*"
+  File /r "*.*"
   WriteUninstaller "$INSTDIR\uninstall.exe"
   CreateShortcut "$SMPROGRAMS\Hearth.lnk" "$INSTDIR\hearth-app.exe" "" "$INSTDIR\icon.ico"
 
@@ -196,6 +196,7 @@ Section "Uninstall"
   Delete "$INSTDIR\LICENSE-*"
   Delete "$INSTDIR\THIRD-PARTY-NOTICES.txt"
   Delete "$INSTDIR\CHANGELOG.md"
+  RMDir /r "$INSTDIR\manual"
   Delete "$INSTDIR\uninstall.exe"
   ; Only if it is empty. Earlier versions kept the key of the sealed files here.
   SetOutPath "$TEMP"

@@ -35,7 +35,7 @@ trap 'rm -rf "$work"' EXIT
 
 # Only these types, because NSIS could include and run a script that a build left in this folder.
 mkdir "$work/files"
-cp "$2"/*.{exe,dll,ps1,ico,png,txt,md} "$work/files/"
+cp -R "$2"/*.{exe,dll,ps1,ico,png,txt,md} "$2/manual" "$work/files/"
 for binary in hearth.exe hearth-app.exe; do
   sign "$work/files/$binary"
   cp "$work/files/$binary" "$out/update-windows-x86_64-$binary"

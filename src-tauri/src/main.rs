@@ -21,7 +21,7 @@
 //! instance, deep_link      one app per user, and `hearth://` links
 //! local_network            the Local Network permission on macOS
 //! wallet                   handing reviewed transactions to the owner's wallet
-//! opener, web_page         opening files, system settings and web pages
+//! opener, web_page, manual opening files, system settings, web pages and the manual
 //! named_files              the files that the page may show in the file manager
 //! report                   logs and diagnostics reports
 //! file_dialog, clipboard, graphics, program     small platform helpers
@@ -39,6 +39,7 @@ mod instance;
 mod launch;
 mod local_network;
 mod login;
+mod manual;
 mod named_files;
 mod node_connection;
 mod nodes;

@@ -17,6 +17,7 @@ use crate::always_on::always_on;
 use crate::file_dialog::choose;
 use crate::launch::Launcher;
 use crate::login::starts_at_login;
+use crate::manual::open_manual;
 use crate::named_files::NamedFiles;
 use crate::node_connection::{Endpoint, LocalNode};
 use crate::nodes::server::{self, Target};
@@ -66,9 +67,7 @@ pub(crate) async fn rpc(
             };
             let practice = shown.map(|shown| shown.practice.process.kind);
             let version = env!("CARGO_PKG_VERSION");
-            let repository = Repository::for_this_build();
-            let install = repository.as_ref().map(|it| it.server_install_command(version));
-            let manual = repository.map(|it| it.server_manual_page(version));
+            let install = Repository::for_this_build().map(|it| it.server_install_command(version));
 
             return Ok(json!({
                 "version": version,
@@ -77,7 +76,6 @@ pub(crate) async fn rpc(
                 "practice": practice,
                 "server": server,
                 "server_install_command": install,
-                "server_manual": manual,
             }));
         }
         // A page that was loaded for another node must not reach this one.
@@ -94,6 +92,7 @@ pub(crate) async fn rpc(
         "app_leave_practice" => leave_practice(&app, parse(request)?),
         // A server could draw a QR code of any link, so the node isn't asked.
         "link_code" => return Ok(json!(hearth_api::qr_code::draw(&parse(request)?)?)),
+        "app_open_manual" => open_manual(parse(request)?).await?,
         "app_quit" => app.exit(0),
         "app_restart" => app.request_restart(),
         _ => {

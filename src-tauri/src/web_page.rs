@@ -17,10 +17,7 @@ pub(crate) async fn open_page(endpoint: &Endpoint, request: &Value) -> Result<()
 
     // Check against the repository that is built into the app, so that a compromised server can't
     // link to its own download.
-    let is_own_page = Repository::for_this_build().is_some_and(|repository| {
-        repository.is_release_page(url)
-            || url == repository.server_manual_page(env!("CARGO_PKG_VERSION"))
-    });
+    let is_own_page = Repository::for_this_build().is_some_and(|it| it.is_release_page(url));
     if !is_linked_page(url) && !is_own_page {
         let mut node = endpoint.connect().await?;
         let explorer = node.display(DisplayRequest {}).await?.explorer_url;

@@ -33,8 +33,6 @@ export type AppInfo = {
   version: string;
   /** Command that downloads and installs this version on a server; `null` if the build names no repository. */
   server_install_command: string | null;
-  /** Web page that explains how to install this version on a server; `null` if the build names no repository. */
-  server_manual: string | null;
   /** Path of the node's log, if known. */
   log: string | null;
   /** The practice run that the app is showing instead of the real node, if any. */
@@ -60,6 +58,9 @@ export type Service = "on" | "off" | "missing";
 
 /** The page of the OS settings where a failed check can be fixed. `memory` opens the system's process monitor. */
 export type SystemSettings = "clock" | "memory" | "power" | "sleep" | "storage";
+
+/** The pages of the manual that the app links to. */
+export type ManualPage = "index" | "servers";
 
 /** A seat's link as the node reports it, and the beacon node URL that the user has typed for that computer. */
 export type SeatCommandRequest = { link: string; seat: number; beacon_node: string | null };
@@ -103,6 +104,8 @@ export interface AppShell {
   saveReport(path: string): Promise<void>;
   /** Opens a web page in the system's browser: a launchpad, a guide, or a page of the chosen explorer. */
   openPage(url: string): Promise<void>;
+  /** Opens a page of the installed manual in the system's browser. */
+  openManual(page: ManualPage): Promise<void>;
   /**
    * Turns the system service on or off, which requires an administrator's approval, and returns its state. Pass `null`
    * to only read the state.

@@ -10,6 +10,7 @@ import { systemClock, type Clock } from "../lib/clock";
 import type {
   AfterPractice,
   AppInfo,
+  ManualPage,
   Backend,
   CommandName,
   BackendEvent,
@@ -47,6 +48,7 @@ type AppCommands = {
   app_collect_report: { request: Record<symbol, never>; reply: Report };
   app_save_report: { request: { path: string }; reply: unknown };
   app_open_page: { request: { url: string }; reply: unknown };
+  app_open_manual: { request: ManualPage; reply: unknown };
   app_always_on: { request: { wanted: boolean | null }; reply: Service };
   app_show_file: { request: { path: string }; reply: unknown };
   app_open_settings: { request: { settings: SystemSettings }; reply: unknown };
@@ -184,6 +186,9 @@ export class TauriBackend implements Backend {
     },
     openPage: async (url: string) => {
       await app("app_open_page", { url });
+    },
+    openManual: async (page: ManualPage) => {
+      await app("app_open_manual", page);
     },
     alwaysOn: (wanted: boolean | null) => app("app_always_on", { wanted }),
     showFile: async (path: string) => {

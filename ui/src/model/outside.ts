@@ -1,6 +1,6 @@
 // Actions that reach outside the app: the system's browser, file manager and settings.
 
-import type { SystemSettings } from "../backend/backend";
+import type { ManualPage, SystemSettings } from "../backend/backend";
 import { asUiError } from "../backend/errors";
 import { t } from "../lib/messages";
 import type { App } from "./app.svelte";
@@ -42,7 +42,16 @@ export async function reportSaved(app: App, saving: Promise<string | null>): Pro
 
 /** Opens a page of the OS settings, and shows a toast if that fails. */
 export function openSettings(app: App, settings: SystemSettings): void {
-  void app.backend.app?.openSettings(settings).catch((thrown: unknown) => {
+  reportFailure(app, app.backend.app?.openSettings(settings));
+}
+
+/** Opens a page of the manual in the system's browser, and shows a toast if that fails. */
+export function openManual(app: App, page: ManualPage): void {
+  reportFailure(app, app.backend.app?.openManual(page));
+}
+
+function reportFailure(app: App, opening: Promise<void> | undefined): void {
+  void opening?.catch((thrown: unknown) => {
     const { message, remedy } = asUiError(thrown);
     app.toasts.show(`${message} ${remedy}`);
   });

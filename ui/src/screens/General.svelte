@@ -12,6 +12,7 @@
   import { useApp } from "../model/app.svelte";
   import { modeWord } from "../model/words";
   import Appearance from "./Appearance.svelte";
+  import ManualLink from "./ManualLink.svelte";
   import Updates from "./updates/Updates.svelte";
 
   /** The General tab of Settings: updates, appearance, and the versions of the app and the node. */
@@ -73,5 +74,6 @@
   <p>
     <a href={href({ name: "report" })}>{t("report.open")}</a> ·
     <a href={href({ name: "glossary" })}>{t("glossary.all")}</a>
+    {#if shell !== null}· <ManualLink page="index" label={t("about.manual")} />{/if}
   </p>
 </div>

@@ -150,14 +150,13 @@ describe("the server as a step of the setup", () => {
       const { page } = window;
       await signIn(page);
       await page.getByText("scp hearth_0.1.0_*.deb sam@cupboard:").waitFor();
+      // The manual is part of the package, so it has a link even without a repository.
+      await page.getByRole("link", { name: "Install on another distribution" }).waitFor();
 
       await window.open({ scenario: "published-app", at: "/server" });
       await signIn(page);
       await page.getByText("/releases/download/").waitFor();
       expect(await page.innerText("main")).not.toContain("scp");
-      expect(await page.getByRole("link", { name: "Install on another distribution" }).getAttribute("href")).toBe(
-        "https://git.example/a/hearth/blob/v0.1.0/docs/servers.md#install",
-      );
     }));
 });
 

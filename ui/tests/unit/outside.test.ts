@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { AppShell } from "../../src/backend/backend";
 import { ownError } from "../../src/backend/errors";
 import type { App } from "../../src/model/app.svelte";
-import { followLink, openSettings, showFile } from "../../src/model/outside";
+import { followLink, openManual, openSettings, showFile } from "../../src/model/outside";
 import { settingsAgainst, settingsFor } from "../../src/screens/health/fix";
 
 const PAGE = "https://hoodi.launchpad.ethereum.org";
@@ -19,7 +19,7 @@ function appThat(opens: boolean | null): { app: App; opened: string[]; copied: s
     opened.push(what);
     return Promise.resolve();
   };
-  const shell: Partial<AppShell> = { openPage: open, showFile: open, openSettings: open };
+  const shell: Partial<AppShell> = { openPage: open, openManual: open, showFile: open, openSettings: open };
   const app = {
     practice: null,
     server: { isUsed: false },
@@ -89,6 +89,18 @@ test("settings that do not open leave a message", async () => {
   await settle();
   const { message, remedy } = ownError("internal", null);
   expect(shown).toEqual([`${message} ${remedy}`]);
+});
+
+test("the manual opens on the cited page, or leaves a message", async () => {
+  for (const [opens, pages, messages] of [
+    [true, ["servers"], 0],
+    [false, [], 1],
+  ] as const) {
+    const { app, opened, shown } = appThat(opens);
+    openManual(app, "servers");
+    await settle();
+    expect([opened, shown.length]).toEqual([pages, messages]);
+  }
 });
 
 test("checks and alerts about the computer lead to the settings of the system", () => {

@@ -13,6 +13,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use walkdir::WalkDir;
 use xtask::assets::update_file_name;
 use xtask::compile;
 use xtask::prepare;
@@ -68,8 +69,8 @@ struct PackageFile {
     mode: u32,
 }
 
-/// All files of a package except the man pages, given the folders with the binaries and the
-/// generated documents.
+/// All files of a package except the manual and the man pages, given the folders with the binaries
+/// and the generated documents.
 fn contents(programs: &Path, documents: &Path) -> Vec<PackageFile> {
     let linux = root().join("installers/linux");
     let icons = root().join("src-tauri/icons");
@@ -202,6 +203,7 @@ pub(crate) fn pack(programs: &Path, out: &Path, options: Options) -> Result<[Pat
     fs::copy(script("hearth-app.1"), documents.join("man/hearth-app.1"))?;
 
     let mut files = contents(programs, &documents);
+    files.extend(manual_files(&documents)?);
     files.extend(compress_man_pages(&documents.join("man"))?);
     let package = Package {
         files,
@@ -237,6 +239,18 @@ pub(crate) fn source_date() -> Result<u32> {
         Ok(seconds) => seconds.trim().parse().context("cannot read the date of the last commit"),
         Err(_) => Ok(WITHOUT_GIT),
     }
+}
+
+fn manual_files(documents: &Path) -> Result<Vec<PackageFile>> {
+    let mut files = Vec::new();
+    for entry in WalkDir::new(documents.join("manual")).sort_by_file_name() {
+        let from = entry?.into_path();
+        if from.is_file() {
+            let to = format!("/usr/share/doc/hearth/{}", from.strip_prefix(documents)?.display());
+            files.push(PackageFile { from, to, mode: 0o644 });
+        }
+    }
+    Ok(files)
 }
 
 fn compress_man_pages(folder: &Path) -> Result<Vec<PackageFile>> {

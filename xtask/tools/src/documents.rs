@@ -1,4 +1,5 @@
-//! The documents that ship with the binaries: licenses, changelog, man pages and shell completions.
+//! The documents that ship with the binaries: the manual, licenses, changelog, man pages and shell
+//! completions.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +10,7 @@ use clap::Args;
 use xtask::steps::{output_of, root};
 
 use crate::libraries::{self, Edition};
-use crate::notices;
+use crate::{manual, notices};
 
 /// Files of the repository, with their names in a package.
 const COPIED: [(&str, &str); 3] = [
@@ -38,14 +39,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     write(&arguments.folder, edition, arguments.hearth.as_deref())
 }
 
-/// Writes the licenses and the changelog. Given a `hearth` binary that runs here, also `man/` and
-/// `completions/`.
+/// Writes `manual/`, the licenses and the changelog. Given a `hearth` binary that runs here, also
+/// `man/` and `completions/`.
 pub(crate) fn write(folder: &Path, edition: Edition, hearth: Option<&Path>) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
     for (from, to) in COPIED {
         fs::copy(root().join(from), folder.join(to))
             .with_context(|| format!("cannot copy {from}"))?;
     }
+    manual::write(&root(), &folder.join("manual"))?;
     fs::write(
         folder.join("THIRD-PARTY-NOTICES.txt"),
         notices::render(&libraries::list(edition)?)?,

@@ -5,6 +5,7 @@ mod bundle;
 mod documents;
 mod fuzz;
 mod libraries;
+mod manual;
 mod notices;
 mod release;
 mod reproduce;

@@ -52,9 +52,9 @@ impl Repository {
         url.strip_prefix(&self.release_page("")).is_some_and(is_plain_name)
     }
 
-    /// The part of a release's manual that explains how to install it on a server.
-    pub fn server_manual_page(&self, version: &str) -> String {
-        format!("{}/blob/v{version}/docs/servers.md#install", self.url)
+    /// Web page of a release's manual. `name` is its file in `docs`, without the extension.
+    pub fn manual_page(&self, version: &str, name: &str) -> String {
+        format!("{}/blob/v{version}/docs/{name}.md", self.url)
     }
 
     /// Shell command that downloads, verifies and installs a release on a Debian or Ubuntu server.

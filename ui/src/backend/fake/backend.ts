@@ -37,7 +37,7 @@ import { history, withEarlierDays } from "./history";
 import { ACTS, type Act } from "./scenarios";
 import { fakeNodes } from "./nodes";
 import { fakeSeatCommand } from "./own-computers";
-import { fakeNewServer, fakeServer, SERVER_MANUAL } from "./server";
+import { fakeNewServer, fakeServer } from "./server";
 import { withOutage } from "./server-outage";
 import { FakeCharters, monthlyReport } from "./charter";
 import { allowContact, announceAbsence, drill, restart } from "./absences";
@@ -127,7 +127,6 @@ export class FakeBackend implements Backend {
         Promise.resolve({
           version: this.world.appVersion,
           server_install_command: this.world.serverInstallCommand,
-          server_manual: this.world.serverInstallCommand === null ? null : SERVER_MANUAL,
           log: "/home/sam/.local/state/hearth/hearth.log",
           practice: this.world.practice,
           server: this.world.server,
@@ -170,6 +169,7 @@ export class FakeBackend implements Backend {
       collectReport: () => Promise.resolve(REPORT),
       saveReport: () => Promise.resolve(),
       openPage: () => Promise.resolve(),
+      openManual: () => Promise.resolve(),
       showFile: () => Promise.resolve(),
       seatCommand: fakeSeatCommand,
       openSettings: () => Promise.resolve(),

@@ -5,7 +5,6 @@ import type { World } from "./world";
 
 const TAILSCALE_BANNER =
   "# Tailscale SSH requires an additional check.\n# To authenticate, visit: https://login.tailscale.com/a/0123456789ab";
-export const SERVER_MANUAL = "https://git.example/a/hearth/blob/v0.1.0/docs/servers.md#install";
 const PASSWORD = "secret";
 const FINGERPRINT = "SHA256:xytIX0JIZS+TknNoOplcq/dUDq6ih0GEefghzeH8ug8";
 

@@ -2,7 +2,7 @@
   import type { AppInfo } from "../../backend/backend";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { followLink } from "../../model/outside";
+  import ManualLink from "../ManualLink.svelte";
   import CommandBox from "./CommandBox.svelte";
   import { copyCommand } from "./ssh";
 
@@ -25,17 +25,5 @@
 {/if}
 <p class="small muted">
   {t("server.signsInAgain")}
-  {#if info !== null && info.server_manual !== null}
-    {@const url = info.server_manual}
-    <a
-      href={url}
-      onclick={(event) => {
-        followLink(app, event, url);
-      }}
-    >
-      {t("server.otherLinuxLink")}
-    </a>
-  {:else}
-    {t("server.otherLinux")}
-  {/if}
+  <ManualLink page="servers" label={t("server.otherLinuxLink")} />
 </p>
