@@ -33,42 +33,43 @@ use hearth_types::ValidatorPubkey;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::manual::{page, pages_in, sections};
+use crate::manual::{page, pages_in};
 use crate::ssv_world;
 
-/// Page with a section for each task. Each section counts as a page, with a name such as
-/// `terminal#backup`.
-const TERMINAL: &str = "terminal";
-/// Pages that begin from nothing. Each has its own test.
+/// Pages that begin from nothing. Each has its own test. A name such as `stake#forced-exit` stands
+/// for one section.
 const FROM_NOTHING: [&str; 12] = [
-    "charon",
+    "charon#migrate-from-charon",
+    "clients",
     "configuration",
     "docker",
     "eth-docker-and-dappnode",
+    "professionals",
+    "rehearsal",
     "servers",
     "ssv",
     "ssv-operator",
-    "terminal#demo",
-    "terminal#ethereum-clients",
-    "terminal#forced-exit",
-    "terminal#practice",
-    "terminal#professionals",
+    "stake#forced-exit",
+    "terminal",
 ];
 /// Pages whose reader has a running node with a cluster.
 const WITH_CLUSTER: [&str; 7] = [
-    "terminal#alerts",
-    "terminal#backup",
-    "terminal#change-the-operators",
-    "terminal#every-day",
-    "terminal#improve-a-cluster",
-    "terminal#privacy",
-    "terminal#stake",
+    "alerts",
+    "backup",
+    "change-cluster",
+    "improve",
+    "operations",
+    "privacy",
+    "stake#add-or-withdraw-stake",
 ];
-/// Pages whose reader has friends. `forming.rs` runs their command.
-const WITH_FRIENDS: [&str; 1] = ["terminal#an-existing-validator"];
+/// Pages whose reader has friends. `forming.rs` runs `cluster create` and `cluster join`, and reads
+/// the options for a split from its page.
+const WITH_FRIENDS: [&str; 2] = ["create-cluster", "existing-validator"];
+/// Pages whose reader also has a wallet. `tests/waiting/rehearsal/shared_stake.rs` runs their first
+/// command.
+const WITH_WALLET: [&str; 1] = ["shared-stake"];
 /// Generated lists, and pages that name a command only in passing.
-const WITHOUT_STEPS: [&str; 5] =
-    ["alert-list", "alerts", "commands", "existing-validator", "what-is-tested"];
+const WITHOUT_STEPS: [&str; 4] = ["alert-list", "commands", "own-computers", "what-is-tested"];
 /// Folders in `docs` that are not part of the manual.
 const FOR_DEVELOPERS: [&str; 3] = ["adr/", "internals/", "protocol/"];
 
@@ -88,15 +89,13 @@ const DOES_NOT_SIGN: i32 = 3;
 #[test]
 fn every_page_with_commands_is_covered() {
     let is_manual = |name: &String| !FOR_DEVELOPERS.iter().any(|folder| name.starts_with(folder));
-    let pages = pages_in("").into_iter().filter(is_manual).filter(|name| name != TERMINAL);
-    let names =
-        pages.chain(sections(TERMINAL).into_keys().map(|anchor| format!("{TERMINAL}#{anchor}")));
     let has_commands = |name: &String| !steps(name).is_empty() || !mentions(name).is_empty();
-    let found: BTreeSet<String> = names.filter(has_commands).collect();
+    let found: BTreeSet<String> =
+        pages_in("").into_iter().filter(is_manual).filter(has_commands).collect();
 
-    let covered =
-        FROM_NOTHING.into_iter().chain(WITH_CLUSTER).chain(WITH_FRIENDS).chain(WITHOUT_STEPS);
-    assert_eq!(found, covered.map(str::to_owned).collect::<BTreeSet<_>>());
+    let covered = [&FROM_NOTHING[..], &WITH_CLUSTER, &WITH_FRIENDS, &WITH_WALLET, &WITHOUT_STEPS];
+    let pages = covered.concat().into_iter().map(|name| name.split('#').next().unwrap().to_owned());
+    assert_eq!(found, pages.collect::<BTreeSet<_>>());
     for name in WITHOUT_STEPS {
         assert!(steps(name).is_empty(), "{name} has steps, and no test runs them");
     }
@@ -104,12 +103,12 @@ fn every_page_with_commands_is_covered() {
 
 #[test]
 fn demo_starts() {
-    User::new().succeeds(&format!("{} --held", first_command("terminal#demo")));
+    User::new().succeeds(&format!("{} --held", first_command("terminal")));
 }
 
 #[test]
 fn practice_run_prints_what_to_type() {
-    let printed = User::new().succeeds(&first_command("terminal#practice"));
+    let printed = User::new().succeeds(&first_command("rehearsal"));
     assert!(
         printed.contains("No real ETH") && printed.contains("hearth cluster create"),
         "{printed}"
@@ -118,7 +117,8 @@ fn practice_run_prints_what_to_type() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_starts_a_node_without_a_cluster() {
-    let [run, set_beacon_node] = first_steps("servers");
+    // The page starts the service first. Its command for a node without the service comes later.
+    let [set_beacon_node, run] = first_steps("servers");
     let beacon = beacon_node(&[]).await;
     let user = User::new().with(BEACON_NODE, beacon.url());
     let mut node = user.start(&run);
@@ -181,11 +181,7 @@ fn clients_suggests_a_pair_without_a_node_and_writes_no_file() {
     let proxy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", proxy.local_addr().unwrap());
     std::thread::spawn(move || proxy.incoming().for_each(drop));
-    let output = user
-        .command(&first_command("terminal#ethereum-clients"))
-        .env("HTTPS_PROXY", url)
-        .output()
-        .unwrap();
+    let output = user.command(&first_command("clients")).env("HTTPS_PROXY", url).output().unwrap();
     let offer = output_text(&output);
     assert!(output.status.success() && offer.contains("can't fetch the list of"), "{offer}");
     assert!(offer.contains("execution client") && offer.contains("consensus client"), "{offer}");
@@ -222,7 +218,7 @@ async fn ssv_operator_starts_a_node_in_a_new_folder_and_makes_its_key() {
 /// The next steps of the page need a wallet and a friend.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn professionals_explains_the_seats_and_stores_a_plan() {
-    let [explain, run, plan, checklist] = first_steps("terminal#professionals");
+    let [run, explain, plan, checklist] = first_steps("professionals");
     let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
     let beacon = beacon_node(&[]).await;
     let user =
@@ -284,7 +280,7 @@ fn ssv_lists_operators_without_a_directory() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn charon_imports_a_node_and_starts_it() {
-    let [import, run] = first_steps("charon");
+    let [import, run] = first_steps("charon#migrate-from-charon");
     let user = User::new();
     let charon = user.work().join(".charon");
     let validators = create_cluster(&charon);
@@ -331,7 +327,7 @@ fn configuration_adds_a_cluster_to_the_data_folder_of_the_app() {
 
 #[test]
 fn stake_prepares_a_forced_exit_without_a_node() {
-    let [force_exit] = first_steps("terminal#forced-exit");
+    let [force_exit] = first_steps("stake#forced-exit");
     let validator = pubkeys(&workspace().join("tests/recorded/cluster"))[0];
     let user = User::new().with("0xa1b2…", validator.to_string());
     let mut command = user.start(&format!("{force_exit} --yes"));
@@ -382,8 +378,7 @@ async fn pages_for_a_cluster_find_its_node_without_an_option() {
 
 /// First command of each page for a cluster, and the one that shows the fee recipient.
 fn commands_for_a_cluster() -> impl Iterator<Item = String> {
-    let fees =
-        steps("terminal#stake").into_iter().find(|line| line.contains("fee-recipient")).unwrap();
+    let fees = steps("stake").into_iter().find(|line| line.contains("fee-recipient")).unwrap();
     WITH_CLUSTER.map(first_command).into_iter().chain([fees])
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn pages_in(prefix: &str) -> Vec<String> {
     names
 }
 
-/// Text of a page such as `servers`, or of a section such as `terminal#backup`.
+/// Text of a page such as `servers`, or of a section such as `stake#forced-exit`.
 pub(crate) fn page(name: &str) -> String {
     match name.split_once('#') {
         Some((name, anchor)) => sections(name).remove(anchor).unwrap(),
@@ -31,7 +31,7 @@ pub(crate) fn page(name: &str) -> String {
 }
 
 /// Text of each main section of a page, by its anchor.
-pub(crate) fn sections(name: &str) -> BTreeMap<String, String> {
+fn sections(name: &str) -> BTreeMap<String, String> {
     let page = page(name);
     let sections = page.split("\n## ").skip(1).map(|section| section.split_once('\n').unwrap());
     sections
