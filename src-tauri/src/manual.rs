@@ -60,6 +60,7 @@ fn installed_page(system: &str, app: &Path, page: ManualPage) -> Option<PathBuf>
 mod tests {
     use super::*;
 
+    // Shows: web-pages
     #[test]
     fn page_is_where_each_package_installs_it() {
         for (system, app, documents) in [

@@ -101,8 +101,8 @@ enum Task {
     /// Run four nodes for a month of simulated time. For its options, add --help.
     #[command(disable_help_flag = true)]
     Soak(Passed),
-    /// Write the documents that packages ship: licenses, third-party notices, changelog and man
-    /// pages.
+    /// Write the documents that packages ship: the manual, licenses, third-party notices,
+    /// changelog and man pages.
     #[command(disable_help_flag = true)]
     Documents(Passed),
     /// Build packages in target/packages: .deb, .rpm and a headless archive for Linux, an installer
