@@ -92,7 +92,7 @@ fn update_on_windows_starts_the_always_on_node() {
     assert!(text("windows/always-on.ps1").contains("RegisterTask('Hearth node'"));
     let script = text("windows/hearth.nsi");
     let update = script.split("Section \"Uninstall\"").next().unwrap();
-    let files = update.find(r#"File "*.*""#);
+    let files = update.find(r#"File /r "*.*""#);
     let start = update.find(r#"schtasks.exe /Run /TN "Hearth node""#);
     // The task starts at boot only, and the installer has stopped its node.
     assert!(files.is_some() && files < start, "{update}");

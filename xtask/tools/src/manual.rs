@@ -11,13 +11,13 @@ use anyhow::{Context, Result};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
 
 const INDEX: &str = "docs/README.md";
-const PICTURES: &str = "docs/screens";
 const TEMPLATE: &str = include_str!("manual.html");
 
-/// A rendered page, and the pages that it links to.
+/// A rendered page, with the pages that it links to and the pictures that it shows.
 struct Page {
     html: String,
     linked: Vec<PathBuf>,
+    pictures: Vec<PathBuf>,
 }
 
 /// Writes the manual's index to `out`, with every page that can be reached from it and the
@@ -33,18 +33,22 @@ pub(crate) fn write(source: &Path, out: &Path) -> Result<()> {
         let markdown = fs::read_to_string(source.join(&path))
             .with_context(|| format!("cannot read the page {}", path.display()))?;
         let page = render(&path, &markdown);
-        let file = out.join(&path).with_extension("html");
-        fs::create_dir_all(file.parent().unwrap_or(out))?;
-        fs::write(file, page.html)?;
+        write_file(&out.join(&path).with_extension("html"), page.html.as_bytes())?;
+        for picture in page.pictures {
+            let bytes = fs::read(source.join(&picture))
+                .with_context(|| format!("cannot read the picture {}", picture.display()))?;
+            write_file(&out.join(picture), &bytes)?;
+        }
         pending.extend(page.linked);
     }
-
-    fs::create_dir_all(out.join(PICTURES))?;
-    for picture in fs::read_dir(source.join(PICTURES))? {
-        let picture = picture?;
-        fs::copy(picture.path(), out.join(PICTURES).join(picture.file_name()))?;
-    }
     Ok(())
+}
+
+fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder)?;
+    }
+    fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))
 }
 
 /// Renders the page at `path`, which is relative to the top of the repository.
@@ -77,12 +81,17 @@ fn render(path: &Path, markdown: &str) -> Page {
 
     let mut body = String::new();
     html::push_html(&mut body, events.into_iter());
+    // Most pictures are written as HTML in the source, so they have no event of their own.
+    let sources = body.split(" src=\"").skip(1).filter_map(|rest| rest.split('"').next());
+    let pictures =
+        sources.filter(|url| is_other_file(url)).map(|url| resolve(folder, url)).collect();
+
     let top = "../".repeat(folder.components().count());
     let html = TEMPLATE
         .replace("{version}", env!("CARGO_PKG_VERSION"))
         .replace("{index}", &format!("{top}{}", INDEX.replace(".md", ".html")))
         .replace("{body}", &body);
-    Page { html, linked }
+    Page { html, linked, pictures }
 }
 
 /// Whether a link leads to another file of the repository, rather than the web or its own page.
@@ -107,11 +116,11 @@ fn resolve(folder: &Path, link: &str) -> PathBuf {
 fn add_anchors(events: &mut [Event]) {
     let mut uses = BTreeMap::<String, usize>::new();
     let mut heading = String::new();
-    let mut start = 0;
-    for position in 0..events.len() {
-        match &events[position] {
-            Event::Start(Tag::Heading { .. }) => {
-                start = position;
+    let mut open_id = None;
+    for event in events {
+        match event {
+            Event::Start(Tag::Heading { id, .. }) => {
+                open_id = Some(id);
                 heading.clear();
             }
             Event::Text(text) | Event::Code(text) => heading.push_str(text),
@@ -121,7 +130,7 @@ fn add_anchors(events: &mut [Event]) {
                 let name = if *earlier == 0 { name } else { format!("{name}-{earlier}") };
                 *earlier += 1;
 
-                if let Event::Start(Tag::Heading { id, .. }) = &mut events[start] {
+                if let Some(id) = open_id.take() {
                     *id = Some(name.into());
                 }
             }
