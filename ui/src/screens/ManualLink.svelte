@@ -13,5 +13,7 @@
   onclick={(event) => {
     event.preventDefault();
     openManual(app, page);
-  }}>{label}</a
+  }}
 >
+  {label}
+</a>
