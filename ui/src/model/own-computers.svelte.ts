@@ -121,6 +121,8 @@ export class OwnComputers {
   readonly seats: OwnSeats;
   /** The invitation that the Join page is showing, if any. */
   invite = $state.raw<InviteReply | null>(null);
+  /** The beacon node URL that the user last typed for a seat's command. It may hold an API key, so it isn't stored. */
+  beaconUrl = $state("");
   readonly #app: App;
   /** The latest choice since the page loaded. Until there is one, the stored draft applies. */
   #kinds = $state<string | null>(null);

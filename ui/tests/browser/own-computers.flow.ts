@@ -79,4 +79,19 @@ describe("a staker with computers of their own", () => {
       await isAt(page, "Fill the seats");
       await page.getByRole("button", { name: "Add a computer to seat 4" }).waitFor();
     }));
+
+  test("gets no command for an existing validator without a beacon node, and only types its URL once", () =>
+    within({ scenario: "own:inviting-split", at: "/forming" }, async ({ page }) => {
+      await press(page, "Add a computer to seat 3");
+      const dialog = page.getByRole("dialog");
+      const url = dialog.getByLabel("Beacon node URL for that computer", { exact: true });
+      await dialog.getByRole("button", { name: "sam@cupboard", exact: true, disabled: false }).waitFor();
+      expect(await dialog.getByRole("button", { name: "Copy command" }).getAttribute("aria-disabled")).toBe("true");
+      expect(await dialog.locator("textarea").count()).toBe(0);
+      await url.fill("http://localhost:5052");
+      await page.keyboard.press("Escape");
+
+      await press(page, "Add a computer to seat 4");
+      expect(await dialog.locator("textarea").inputValue()).toMatch(/'http:\/\/localhost:5052' .*seat4/);
+    }));
 });

@@ -244,6 +244,12 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
     scenario: "own:inviting",
     click: "button:has-text('Add a computer') >> nth=0",
   },
+  {
+    name: "own-command-split",
+    at: "/forming",
+    scenario: "own:inviting-split",
+    click: "button:has-text('Add a computer') >> nth=0",
+  },
   { name: "own-join", at: "/join/1/friends", scenario: "own:empty" },
   { name: "own-words", at: "/forming", scenario: "own:agreeing", answer: "ol[aria-label^=Words]" },
   { name: "forming-unreachable", at: "/forming", scenario: "unreachable" },

@@ -34,6 +34,8 @@ export type FormingStart = {
   step?: number;
   /** Whether the operators share the stake. */
   shares?: boolean;
+  /** Whether the cluster takes over an existing validator. */
+  splits?: boolean;
   problem?: string;
   /** Operators that did not respond in the key ceremony. */
   silent?: number[];
@@ -78,6 +80,8 @@ export const PLAN: ClusterPlan = {
   address_warning: null,
   split: [],
 };
+
+const SPLIT = [`0x${"a6".repeat(48)}`];
 
 export const RELAY_LEARNS =
   "A relay can see your computers' IP addresses, which cluster they belong to, and when they connect. It can't read their messages.";
@@ -150,6 +154,7 @@ export class FakeForming {
     this.#next = now();
     if (start !== null) this.#start(start);
     if (start?.network !== undefined) this.#plan = { ...PLAN, network: start.network };
+    if (start?.splits === true) this.#plan = { ...PLAN, split: SPLIT };
     if (start?.shares === true) this.#plan = sharing(PLAN, { own_wallet: WALLETS[1] });
   }
 
@@ -280,8 +285,8 @@ export class FakeForming {
     }
     const obstacle = link.includes("expired") ? "the invitation has expired. Ask the organizer for a new one" : null;
     let plan = link.includes("weak") ? { ...PLAN, threshold: 2, threshold_warning: WEAK } : PLAN;
-    if (link.includes("split-of-three"))
-      plan = { ...PLAN, operators: 3, threshold: 2, split: [`0x${"a6".repeat(48)}`] };
+    if (link.includes("split-of-three")) plan = { ...PLAN, operators: 3, threshold: 2, split: SPLIT };
+    else if (link.includes("split")) plan = { ...PLAN, split: SPLIT };
     return {
       link,
       organiser: "Sam",

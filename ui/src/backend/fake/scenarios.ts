@@ -270,6 +270,12 @@ export const SCENARIOS = {
   inviting: (world: World) => {
     forms(world, { organizer: true, stage: "inviting", held: true });
   },
+  "inviting-split": (world: World) => {
+    forms(world, { organizer: true, stage: "inviting", held: true, splits: true });
+  },
+  "agreeing-split": (world: World) => {
+    forms(world, { organizer: true, stage: "agreeing", held: true, splits: true });
+  },
   "empty-before-gloas": (world: World) => {
     world.clusters = [];
     world.network = { ...HOODI, name: "chiado" };

@@ -13,6 +13,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import IpNotice from "./IpNotice.svelte";
+  import { splitOf } from "./plan";
 
   type Props = {
     desktop: AppShell;
@@ -34,7 +35,12 @@
     nodes.list.filter(({ isShown }) => !isShown).toSorted((one, other) => Number(other.isEmpty) - Number(one.isEmpty)),
   );
 
-  let beaconNode = $state("");
+  /** A node can't take a seat for an existing validator until it has looked that validator up. */
+  const needsBeacon = $derived(splitOf(forming.plan).length > 0);
+  const beaconUrl = $derived(textIn(ownComputers.beaconUrl));
+  const lacksBeacon = $derived(needsBeacon && beaconUrl === null);
+  const statusId = $props.id();
+
   let built = $state.raw<SeatCommand | null>(null);
   let error = $state.raw<UiError | null>(null);
   /** Feedback from the last button. It's shown inline, because a toast would be hidden behind the dialog. */
@@ -45,7 +51,7 @@
   $effect(() => {
     let isCurrent = true;
     result = "";
-    desktop.seatCommand({ link: unparsedLink, seat: number, beacon_node: textIn(beaconNode) }).then(
+    desktop.seatCommand({ link: unparsedLink, seat: number, beacon_node: beaconUrl }).then(
       (reply) => {
         if (isCurrent) [built, error] = [reply, null];
       },
@@ -105,16 +111,31 @@
     <p class="small">
       {t("ownSeat.commandText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}
     </p>
-    <TextField mono label={t("ownSeat.beaconNode")} hint={t("ownSeat.beaconNodeHint")} bind:value={beaconNode} />
+    <TextField
+      mono
+      required={needsBeacon}
+      label={t(needsBeacon ? "ownSeat.beaconNode" : "ownSeat.beaconNodeOptional")}
+      hint={t("ownSeat.beaconNodeHint")}
+      bind:value={ownComputers.beaconUrl}
+    />
     <ErrorCard error={error ?? newCluster.error} />
-    {#if built !== null}
+    {#if built !== null && !lacksBeacon}
       <textarea readonly rows="3" aria-label={t("server.command")} value={built.command}></textarea>
     {/if}
     <div class="stack gap-2 sticks">
       <IpNotice before="link" />
       <div class="row">
-        <Button kind="first" disabled={built === null} onclick={() => void copy("command")}>{t("ownSeat.copy")}</Button>
-        <p class="small" role="status">{result}</p>
+        <Button
+          kind="first"
+          disabled={built === null || lacksBeacon}
+          describedby={statusId}
+          onclick={() => void copy("command")}
+        >
+          {t("ownSeat.copy")}
+        </Button>
+        <p id={statusId} class="small" role="status">
+          {result === "" && lacksBeacon ? t("ownSeat.needsBeaconNode") : result}
+        </p>
       </div>
     </div>
 
