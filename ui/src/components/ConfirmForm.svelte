@@ -61,7 +61,16 @@
         {describedby}
         bind:checked={() => confirmed, (checked) => (tickedStatement = checked ? statement : null)}
       />
-      <ErrorCard {error} />
+      {#if error !== null}
+        <!-- An error makes these controls taller, which could push the button out of the window or cover a field. -->
+        <div
+          {@attach (card) => {
+            card.closest("form")?.scrollIntoView({ block: "end" });
+          }}
+        >
+          <ErrorCard {error} />
+        </div>
+      {/if}
       <SubmitButton
         kind="first"
         announced

@@ -28,3 +28,12 @@ export function isOnTheWay(clients: ClientsView | null): boolean {
 export function filledIn(fields: readonly string[]): string[] {
   return fields.map((text) => text.trim()).filter((text) => text !== "");
 }
+
+/** The public networks besides mainnet and Hoodi. */
+export const OTHER_NETWORKS = ["sepolia", "gnosis", "chiado"];
+
+/** Whether a beacon node on `found` may serve a cluster on `wanted`. The search only names the public networks. */
+export function mayBeOnNetwork(found: string | null, wanted: string | null): boolean {
+  if (wanted === null) return true;
+  return found === null ? !["mainnet", "hoodi", ...OTHER_NETWORKS].includes(wanted) : found === wanted;
+}

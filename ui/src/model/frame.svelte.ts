@@ -9,6 +9,8 @@ export type PlannedSeat = { kind: SeatTaker; name?: string };
  */
 export class Frame {
   planned = $state.raw<readonly PlannedSeat[] | null>(null);
+  /** The invitation that was on the screen last, until its seat is taken. The user may leave it to get a beacon node. */
+  invited = $state.raw<{ seats: readonly PlannedSeat[]; isSplit: boolean } | null>(null);
   /** The professional SSV operators that the user has selected so far. */
   professionals = $state.raw<readonly { operator: number; name: string }[]>([]);
 

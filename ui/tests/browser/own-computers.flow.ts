@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 
-import { ADDRESS, isAt, nameCluster, press, skipComputer } from "./setup";
+import { foldFaults } from "./fold";
+import { ADDRESS, CLIENTS, isAt, nameCluster, press, runHere, skipComputer } from "./setup";
 import { eventually, within } from "./window";
 
 describe("a staker with computers of their own", () => {
@@ -93,5 +94,29 @@ describe("a staker with computers of their own", () => {
 
       await press(page, "Add a computer to seat 4");
       expect(await dialog.locator("textarea").inputValue()).toMatch(/'http:\/\/localhost:5052' .*seat4/);
+    }));
+
+  test("gets a beacon node for an existing validator's seat, and comes straight back to it", () =>
+    within({ scenario: "own:new", at: "/join/1/split" }, async (window) => {
+      const { page } = window;
+      await runHere(page);
+      await page.getByText("you need a synced beacon node").waitFor();
+      expect(await foldFaults(window, undefined)).toEqual([]);
+      await press(page, "Find or set up a beacon node");
+      await isAt(page, CLIENTS);
+      expect(await page.innerText("[data-seat='2'] .name")).toBe("you");
+      await press(page, "Use it");
+      await window.advance(1_000);
+      await page.getByRole("button", { name: "Take this seat" }).waitFor();
+      expect(await foldFaults(window, undefined)).toEqual([]);
+    }));
+
+  test("still sees the button and the name after the seat was refused", () =>
+    within({ scenario: "own:empty", at: "/join/1/split-unchecked" }, async (window) => {
+      const { page } = window;
+      await page.getByLabel("I created this invitation myself").check();
+      await press(page, "Take this seat");
+      await page.getByText("No beacon node is responding").waitFor();
+      expect(await foldFaults(window, undefined)).toEqual([]);
     }));
 });

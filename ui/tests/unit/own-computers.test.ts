@@ -2,6 +2,7 @@ import type { ClusterView } from "$api";
 import { expect, test } from "vitest";
 
 import { PLAN } from "../../src/backend/fake/forming";
+import { mayBeOnNetwork } from "../../src/model/clients";
 import { OwnSeats } from "../../src/model/own-computers.svelte";
 import type { PageStorage } from "../../src/model/storage";
 import { OWN_OR_FRIEND, seatsIn, takersIn } from "../../src/screens/setup/seats";
@@ -81,4 +82,14 @@ test("neither a name nor another node's report confirms a cluster", () => {
 
 test.each(["", "{}", "[null]", '[{"seats":"all"}]'])("damaged storage %j marks no seats", (stored) => {
   expect(new OwnSeats(storageWith(stored)).inPlan(PLAN, 1)).toEqual([1]);
+});
+
+test.each([
+  [null, "hearth-test", true],
+  [null, null, true],
+  ["hoodi", "hoodi", true],
+  [null, "hoodi", false],
+  ["mainnet", "hearth-test", false],
+])("a beacon node on %s is offered for a seat on %s: %s", (found, wanted, isOffered) => {
+  expect(mayBeOnNetwork(found, wanted)).toBe(isOffered);
 });

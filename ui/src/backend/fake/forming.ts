@@ -81,6 +81,8 @@ export const PLAN: ClusterPlan = {
   split: [],
 };
 
+const UNCHECKED =
+  "To create a cluster for existing validators, you need a beacon node that shows them as active. Validator 0xa6a6…a6a6 was skipped. No beacon node is responding, so Hearth can't check the state of the chain.";
 const SPLIT = [`0x${"a6".repeat(48)}`];
 
 export const RELAY_LEARNS =
@@ -302,8 +304,9 @@ export class FakeForming {
   }
 
   take({ link, seat, wallet }: TakeSeatRequest): { forming: Forming | null } {
-    this.read(link);
-    this.#plan = wallet === undefined ? PLAN : sharing(PLAN, { own_wallet: wallet });
+    const { split } = this.read(link).plan;
+    if (link.includes("unchecked")) throw refusal(UNCHECKED);
+    this.#plan = wallet === undefined ? { ...PLAN, split } : sharing(PLAN, { own_wallet: wallet });
     this.#record = null;
     this.#takeSeat(2, seat.nickname);
     return this.show(null);

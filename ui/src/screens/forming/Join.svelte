@@ -2,6 +2,7 @@
   import type { InviteReply, ReadChangeRequest } from "$api";
   import { tick, untrack } from "svelte";
 
+  import Button from "../../components/Button.svelte";
   import ConfirmForm from "../../components/ConfirmForm.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
@@ -14,6 +15,7 @@
   import { isChange, isNewcomer } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import Controller from "../controller/Controller.svelte";
+  import { followsChain } from "../existing/steps";
   import PlaceNote from "../server/PlaceNote.svelte";
   import { screenAfter } from "../setup/path";
   import Bargain from "./Bargain.svelte";
@@ -26,7 +28,7 @@
   import IpNotice from "./IpNotice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
-  import { addressIn, invitedSeats, mayInvite } from "./plan";
+  import { addressIn, invitedSeats, mayInvite, splitOf } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
   import Requirements from "./Requirements.svelte";
   import RiskList from "./RiskList.svelte";
@@ -107,9 +109,16 @@
     void [title, asksPlace];
     void tick().then(focusScreen);
   });
-  app.frame.preview(() =>
+  const seats = $derived(
     invite !== null && isNew ? invitedSeats(invite, own.seat.nickname, app.ownComputers.inInvite(invite)) : null,
   );
+  const isSplit = $derived(invite !== null && splitOf(invite.plan).length > 0);
+  app.frame.preview(() => seats);
+  $effect(() => {
+    app.frame.invited = seats === null ? null : { seats, isSplit };
+  });
+  /** The node refuses a seat for an existing validator until it can look that validator up. */
+  const waitsForBeacon = $derived(isNew && isSplit && !app.node.stale && !followsChain(app.node.view));
 
   // A text that looks like an invitation is read at once. That creates nothing and sends nothing to the others.
   // After a click on a link, this page is ready before the node.
@@ -154,6 +163,7 @@
 
     own.forget();
     app.invitation = "";
+    app.frame.invited = null;
     app.place.forgetInvitation();
     app.router.go(isNew ? screenAfter("plan", app) : { name: "forming" });
   }
@@ -204,12 +214,25 @@
   {#if obstacle !== null}
     <p role="alert"><strong>{t("join.obstacle", { obstacle })}</strong></p>
   {:else}
-    {#if isNew}<Requirements network={plan.network} isSplit={plan.split.length > 0} />{/if}
+    {#if isNew}<Requirements network={plan.network} {isSplit} />{/if}
     <div id={risksId} class="stack gap-2">
       {#if isNew}{@render newcomerFacts(invite)}{/if}
       <RiskList compact facts={riskFacts} />
     </div>
-    {@render seatForm()}
+    {#if waitsForBeacon}
+      <div class="sticks">
+        <Button
+          kind="first"
+          onclick={() => {
+            app.router.go({ name: "setup", step: "clients" });
+          }}
+        >
+          {t("requirements.setUp")}
+        </Button>
+      </div>
+    {:else}
+      {@render seatForm()}
+    {/if}
   {/if}
 
   <InvitationDetails {invite} announcement={isNew && terms === undefined ? own.announcement : ""} />

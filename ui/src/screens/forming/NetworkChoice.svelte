@@ -2,6 +2,7 @@
   import Button from "../../components/Button.svelte";
   import Segmented from "../../components/Segmented.svelte";
   import { t } from "../../lib/messages";
+  import { OTHER_NETWORKS } from "../../model/clients";
 
   /** Buttons for choosing a new cluster's network. The less common networks are hidden until the user asks for them. */
   let {
@@ -16,7 +17,6 @@
   } = $props();
 
   const COMMON_NETWORKS = ["mainnet", "hoodi"];
-  const OTHER_NETWORKS = ["sepolia", "gnosis", "chiado"];
   let showsAll = $state(false);
   const networks = $derived([
     ...new Set([

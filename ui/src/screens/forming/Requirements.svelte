@@ -4,12 +4,14 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { clientsOf, isOnTheWay } from "../../model/clients";
+  import { followsChain } from "../existing/steps";
   import ComputerProblems from "../setup/ComputerProblems.svelte";
   import { isAhead } from "../setup/path";
 
   /**
    * Warns about requirements that this computer doesn't meet for a cluster on `network`, before the user takes a seat.
    * `isSplit` is set if the cluster takes over an existing validator, which needs a synced beacon node right away.
+   * Without one, the page's main button replaces the link.
    */
   let { network, isSplit = false }: { network?: string; isSplit?: boolean } = $props();
 
@@ -19,7 +21,7 @@
   const isWrongNetwork = $derived(nodeNetwork !== undefined && network !== undefined && nodeNetwork !== network);
   const beaconWarning = $derived.by(() => {
     if (isWrongNetwork) return t("requirements.otherNetwork", { followed: nodeNetwork ?? "", network: network ?? "" });
-    if (view === null || view.beacons.some(({ state }) => state === "ready")) return null;
+    if (view === null || followsChain(view)) return null;
     if (isSplit) return t("requirements.split");
 
     // Don't warn if a beacon node is already on its way, or if the guided setup will get to that step.
@@ -35,7 +37,12 @@
 
 {#if beaconWarning !== null}
   <Notice tone="warning" announced={isWrongNetwork}>
-    <p>{beaconWarning} <a href={href({ name: "setup", step: "clients" })}>{t("requirements.setUp")}</a></p>
+    <p>
+      {beaconWarning}
+      {#if !isSplit || followsChain(view)}<a href={href({ name: "setup", step: "clients" })}>
+          {t("requirements.setUp")}
+        </a>{/if}
+    </p>
   </Notice>
 {/if}
 {#if !isAhead("boot", view) && view?.node.practice !== true}<ComputerProblems />{/if}

@@ -9,7 +9,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { CLIENTS_TAB, clientsOf } from "../../model/clients";
+  import { CLIENTS_TAB, clientsOf, mayBeOnNetwork } from "../../model/clients";
   import { Query } from "../../model/query.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import Offer from "../clients/Offer.svelte";
@@ -50,8 +50,7 @@
   );
   const foundBeacon = $derived(
     search.latest?.found.find(
-      (beacon) =>
-        (beacon.state === "ready" || beacon.state === "syncing") && (network === null || beacon.network === network),
+      (beacon) => (beacon.state === "ready" || beacon.state === "syncing") && mayBeOnNetwork(beacon.network, network),
     ),
   );
   /** `forming` is `undefined` until the node has reported the planned cluster, which determines `network`. */
@@ -135,7 +134,7 @@
       {@const execution = settings.executionOffer(foundBeacon)}
       <Card>
         <p class="lead">{t("beaconChoice.found", { name: version?.split("/")[0] ?? url })}</p>
-        <p class="muted">{foundBeacon.network} · {url}</p>
+        <p class="muted">{foundBeacon.network === null ? url : `${foundBeacon.network} · ${url}`}</p>
         {#if execution}<p class="muted">{t("beaconChoice.execution", { url: execution })}</p>{/if}
       </Card>
       <ErrorCard error={settings.error} />

@@ -7,7 +7,7 @@ import type { App } from "../../model/app.svelte";
 import { changeIn } from "../../model/key-shares";
 import { setupOf } from "../../model/setup";
 import { clusterSeating } from "../cluster/seating";
-import { asksPlace, isConnecting } from "./path";
+import { asksPlace, isConnecting, pendingInvitation } from "./path";
 import { committeeSeating, lobbySeating, plannedSeating } from "./seating";
 import { takersIn } from "./seats";
 
@@ -47,7 +47,8 @@ export function shownSeating(app: App, ownName: string): Seating {
   const lobby = route.name === "forming" ? newCluster.forming : newCluster.unfinished;
   // A plan that was made elsewhere has no seats at first.
   if (lobby && lobby.seats.length > 0) return lobbySeating(lobby, node.cluster(changeIn(lobby)?.cluster ?? ""));
-  if (frame.planned !== null) return plannedSeating(frame.planned);
+  const previewed = frame.planned ?? pendingInvitation(app)?.seats;
+  if (previewed !== undefined) return plannedSeating(previewed);
 
   if (route.name !== "request" && committee.unfinished !== null)
     return committeeSeating(committee.unfinished, ownName, []);

@@ -89,12 +89,25 @@ export function isAhead(step: SetupStepKind, view: NodeView | null): boolean {
   return setup?.guided === true && setup.steps.some(({ kind, state }) => kind === step && state === "open");
 }
 
+function isBeforePlan({ node, newCluster, committee }: Pick<App, "node" | "newCluster" | "committee">): boolean {
+  return !node.hasClusters && newCluster.unfinished === null && committee.unfinished === null;
+}
+
+/** The invitation that the current screen shows, or is preparing the node's computer for. */
+export function pendingInvitation(app: App): App["frame"]["invited"] {
+  const { name } = app.router.route;
+  return (name === "join" || name === "setup") && isBeforePlan(app) ? app.frame.invited : null;
+}
+
 /**
  * The screen that follows a step. Any open steps that prepare this computer come first, and then the cluster's.
  *
  * The node's status may predate the user's click, so the state that it reports for the `finished` step is ignored.
  */
 export function screenAfter(finished: SetupStepKind, { node, newCluster, committee, invitation }: App): Route {
+  // An invitation that's waiting comes first. The remaining steps follow once its seat is taken.
+  if (invitation !== "" && isBeforePlan({ node, newCluster, committee })) return { name: "join", link: null };
+
   const setup = setupOf(node.view);
   const steps = setup?.guided === true ? setup.steps : [];
   // If `finished` isn't one of these steps, its index is -1, so all of them are considered.
@@ -105,7 +118,7 @@ export function screenAfter(finished: SetupStepKind, { node, newCluster, committ
   if (newCluster.unfinished !== null) return { name: "forming" };
   if (finished === "keys") return { name: "setup", step: "backup" };
   if (committee.unfinished !== null) return { name: "committee" };
-  if (!node.hasClusters) return invitation === "" ? { name: "home" } : { name: "join", link: null };
+  if (!node.hasClusters) return { name: "home" };
 
   const nextClusterStep = steps.find(
     ({ kind, state }) => (kind === "backup" || kind === "deposit") && kind !== finished && state !== "done",
