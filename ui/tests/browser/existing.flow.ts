@@ -89,7 +89,7 @@ describe("the owner of a validator", () => {
       await page.getByRole("radio", { name: "3", exact: true }).check();
       await planUpToMoney(page, "Family");
       await press(page, "Next");
-      expect(await page.innerText("main")).not.toContain("first deposit");
+      expect(await page.innerText("main")).not.toMatch(/first deposit|deposited yet/);
       await press(page, "Save the plan");
       await skipComputer(page);
       await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();

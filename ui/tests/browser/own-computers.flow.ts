@@ -119,4 +119,15 @@ describe("a staker with computers of their own", () => {
       await page.getByText("No beacon node is responding").waitFor();
       expect(await foldFaults(window, undefined)).toEqual([]);
     }));
+
+  test("sees no deposit among the steps of an existing validator's seat", () =>
+    within({ scenario: "own:empty", at: "/join/1/split" }, async ({ page }) => {
+      const steps = page.locator("nav ol");
+      await page.getByText("Your validator's stake.").waitFor();
+      expect(await steps.innerText()).not.toContain("Deposit");
+      await page.getByLabel("I created this invitation myself").check();
+      await press(page, "Take this seat");
+      await skipComputer(page);
+      expect(await steps.innerText()).not.toContain("Deposit");
+    }));
 });

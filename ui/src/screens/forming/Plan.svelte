@@ -141,6 +141,11 @@
     return draft.withdrawal.trim() === "" ? t("plan.needsWithdrawal") : t("plan.wrongWithdrawal");
   });
 
+  /** What follows once the plan is saved. A split never has a deposit. */
+  const outlook = $derived(
+    [...((split ?? []).length > 0 ? [] : [t("plan.noDeposit")]), app.ownComputers.t("plan.next")].join(" "),
+  );
+
   /** The page to return to if the node rejects a field. */
   const PAGE_BY_FIELD: Partial<Record<InputField, Page>> = {
     name: "cluster",
@@ -314,7 +319,7 @@
         </Button>
         {#if page !== "you"}<Back onclick={back} />{/if}
         <p {id} class="small muted line" role="status">
-          {missing ?? (page === "risks" ? app.ownComputers.t("plan.next") : "")}
+          {missing ?? (page === "risks" ? outlook : "")}
         </p>
       </Footer>
     </Form>

@@ -9,7 +9,7 @@
   import { wizardStep, wizardSteps, type ListedStep } from "../existing/steps";
   import { splitOf } from "../forming/plan";
   import ClientsProgress from "./ClientsProgress.svelte";
-  import { pageOf } from "./path";
+  import { pageOf, pendingInvitation } from "./path";
 
   /** The checklist of setup steps, up to the validator's first duty. `onlyDue` hides the steps that are done. */
   let {
@@ -17,7 +17,8 @@
     current = setup.next,
     onlyDue = false,
   }: { setup: SetupView; current?: SetupStepKind | null; onlyDue?: boolean } = $props();
-  const { node, newCluster, router } = useApp();
+  const app = useApp();
+  const { node, newCluster, router } = app;
   /** The current step of the wizard for an existing validator, until its plan has been saved. */
   const inWizard = $derived(router.route.name === "existing" ? wizardStep(router.route) : null);
   const currentKind = $derived(inWizard ?? current);
@@ -26,9 +27,17 @@
     if (route.name === "existing")
       return wizardSteps(setup.steps, { hasValidator: inWizard === "plan", needsDeposit: route.way === "consolidate" });
 
-    const { forming } = newCluster;
-    const splitsOwnKeys = forming?.me === 1 && splitOf(forming.plan).length > 0;
-    return splitsOwnKeys ? wizardSteps(setup.steps, { hasValidator: true, needsDeposit: false }) : setup.steps;
+    const { forming, splitCluster } = newCluster;
+    const formed = splitCluster === setup.cluster ? node.cluster(splitCluster ?? "") : null;
+    const isSplit = forming
+      ? splitOf(forming.plan).length > 0
+      : formed !== null || pendingInvitation(app)?.isSplit === true;
+    if (!isSplit) return setup.steps;
+
+    const isOrganizer = (forming?.me ?? formed?.seats.find(({ me }) => me)?.number) === 1;
+    return isOrganizer
+      ? wizardSteps(setup.steps, { hasValidator: true, needsDeposit: false })
+      : setup.steps.filter(({ kind }) => kind !== "deposit");
   });
   const shown = $derived(steps.filter(({ state }) => !onlyDue || state !== "done"));
   // Until the node knows the chain's state, it can't tell whether a restored cluster already has its deposit.
