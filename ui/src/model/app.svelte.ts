@@ -84,6 +84,8 @@ export class App {
       asksAwake,
       asks: !this.demo,
       ownerOf: (cluster) => this.withdrawalOwners.of(cluster),
+      ownSeatsOf: (cluster) => this.ownComputers.seats.inCluster(cluster),
+      nodeOf: (cluster, seat) => this.nodes.on(this.ownComputers.seats.nodeIn(cluster.id, seat)),
     });
   });
 

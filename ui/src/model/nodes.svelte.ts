@@ -30,6 +30,11 @@ export class Nodes {
     return this.app.server.isUsed || this.list.length > 1;
   }
 
+  /** Finds the node on a server, or the local node for `null`. */
+  on(server: string | null | undefined): NodeEntry | undefined {
+    return this.list.find(({ kind, name }) => (kind === "local" ? null : name) === server);
+  }
+
   follow(): () => void {
     const stop = this.shell?.follow((list) => (this.list = list.map(toEntry)));
     return () => stop?.();

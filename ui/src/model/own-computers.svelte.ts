@@ -25,6 +25,8 @@ type Marked = Plan & {
   markedOn: NodeName;
   /** The nodes that have reported that the plan became `cluster`. */
   confirmedBy?: NodeName[];
+  /** The node on whose page the user took each seat, by the seat's number. */
+  takenOn?: Record<number, NodeName>;
 };
 
 /** The name of a node's server, or `null` for the local node. */
@@ -50,6 +52,24 @@ export class OwnSeats {
     const seats = [1, ...others.filter((seat) => seat <= operators)];
     const added = { name, network, operators, withdrawal_address, seats, cluster: null, markedOn: this.node };
     this.#save(seats.length > 1 ? [...kept, added] : kept);
+  }
+
+  /** Records that this node has taken one of the user's seats. */
+  markTaken(plan: Plan, seat: number): void {
+    const marked = this.#find(plan, null);
+    if (marked?.seats.includes(seat) !== true) return;
+    const others = Object.entries(marked.takenOn ?? {}).filter(([, node]) => node !== this.node);
+    const takenOn = { ...Object.fromEntries(others), [seat]: this.node };
+    this.#save(this.#marked.map((one) => (one === marked ? { ...one, takenOn } : one)));
+  }
+
+  /** The node that took a seat of a plan, or of the cluster with this id. `undefined` if it wasn't done in this app. */
+  nodeIn(planOrCluster: Plan | string, seat: number): NodeName | undefined {
+    const marked =
+      typeof planOrCluster === "string"
+        ? this.#marked.find((one) => one.cluster === planOrCluster)
+        : this.#find(planOrCluster, null);
+    return seat === 1 ? marked?.markedOn : marked?.takenOn?.[seat];
   }
 
   /** Records which cluster a plan has become. */

@@ -28,7 +28,7 @@ export function missingOperators(cluster: ClusterView): OperatorStatus[] {
 }
 
 /** Message for operators whose signatures are missing, to paste into the group's chat. */
-export function missingNote(seats: readonly OperatorStatus[], cluster: ClusterView, nowMs: number): string {
+function missingNote(seats: readonly OperatorStatus[], cluster: ClusterView, nowMs: number): string {
   const [first, second] = seats;
   const isOneOfflineOperator = first !== undefined && second === undefined && first.state === "dark";
   if (isOneOfflineOperator) return offlineNote(first, cluster, nowMs);
@@ -37,22 +37,47 @@ export function missingNote(seats: readonly OperatorStatus[], cluster: ClusterVi
   return `${t("note.missing", who)} ${stateNote(cluster)} ${t("note.missingAsk")}`;
 }
 
-/** A message to the operators who can resolve an alert. */
+/** What to do about operators whose signatures are missing. */
 export type AlertNote = {
-  /** The operators' names, joined for use in a sentence. */
+  /** The names of those that aren't the user's own computers, joined for use in a sentence. */
   names: string;
   /** How many operators the message is for. */
   operators: number;
-  text: string;
+  /** The message, or `null` if there's nobody to send it to. */
+  text: string | null;
+  /** Advice for those that are the user's own computers, if any. */
+  check: string | null;
 };
 
+/** Builds the note for some missing operators. `own` lists the seats that are the user's own computers. */
+export function noteFor(
+  seats: readonly OperatorStatus[],
+  cluster: ClusterView,
+  nowMs: number,
+  own: readonly number[] = [],
+): AlertNote {
+  const computers = seats.filter(({ number }) => own.includes(number));
+  const people = seats.filter(({ number }) => !own.includes(number));
+  return {
+    names: names(people.map(operatorName)),
+    operators: people.length,
+    text: people.length === 0 ? null : missingNote(people, cluster, nowMs),
+    check: computers.length === 0 ? null : t("note.checkOwn", { names: names(computers.map(operatorName)) }),
+  };
+}
+
 /** Builds the message for an alert, or returns `null` if no other operator can resolve it. */
-export function alertNote(alert: Alert, clusters: readonly ClusterView[], nowMs: number): AlertNote | null {
+export function alertNote(
+  alert: Alert,
+  clusters: readonly ClusterView[],
+  nowMs: number,
+  ownSeatsOf?: (cluster: ClusterView) => number[],
+): AlertNote | null {
   const cluster = clusters.find(({ id }) => id === alert.cluster);
   if (cluster === undefined) return null;
   const seats = missingOperators(cluster).filter(({ number }) => concernsOperator(alert.kind, number));
   if (seats.length === 0) return null;
-  return { names: names(seats.map(operatorName)), operators: seats.length, text: missingNote(seats, cluster, nowMs) };
+  return noteFor(seats, cluster, nowMs, ownSeatsOf?.(cluster));
 }
 
 function concernsOperator(kind: AlertKind, operator: number): boolean {

@@ -15,9 +15,13 @@ import { ownPart } from "./own-part";
  */
 export const RANKS: readonly TaskRank[] = ["critical", "wait", "warning", "note", "question"];
 
-/** A task's button. It opens a page, copies a text, opens a dialog or cancels a consolidation. */
+/** A task's button. It opens a page, copies a text, opens a dialog, switches to another node or cancels a consolidation. */
 export type Action = { label: string } & (
-  { route: Route } | { copy: string } | { dialog: "awake" | "disclosure" } | { cancels: "consolidation" }
+  | { route: Route }
+  | { copy: string }
+  | { dialog: "awake" | "disclosure" }
+  | { node: number }
+  | { cancels: "consolidation" }
 );
 
 /** Something that the user should know or do. `cluster` is `null` if it concerns the computer rather than a cluster. */

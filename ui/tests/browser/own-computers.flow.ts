@@ -130,4 +130,20 @@ describe("a staker with computers of their own", () => {
       await skipComputer(page);
       expect(await steps.innerText()).not.toContain("Deposit");
     }));
+
+  test("isn't offered a server that already has a seat", () =>
+    within({ scenario: "own:inviting", at: "/forming" }, async ({ page }) => {
+      await press(page, "Add a computer to seat 3");
+      await page
+        .getByRole("dialog")
+        .getByRole("button", { name: /^sam@office/ })
+        .waitFor();
+      expect(await page.getByRole("dialog").innerText()).not.toContain("sam@attic");
+    }));
+
+  test("checks their computers' clients, instead of asking them", () =>
+    within({ scenario: "own:calm", at: "/diversity" }, async ({ page }) => {
+      await page.getByText("Check there, then enter them in the table.").waitFor();
+      expect(await page.innerText("main")).not.toContain("Ask the others");
+    }));
 });

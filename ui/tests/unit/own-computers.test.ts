@@ -93,3 +93,18 @@ test.each([
 ])("a beacon node on %s is offered for a seat on %s: %s", (found, wanted, isOffered) => {
   expect(mayBeOnNetwork(found, wanted)).toBe(isOffered);
 });
+
+test("the app remembers which node took a seat, and a node can only claim one of the user's seats", () => {
+  const storage = storageWith();
+  new OwnSeats(storage, "sam@cupboard").mark(PLAN, [2, 3]);
+  for (const seat of [3, 2, 4]) new OwnSeats(storage, "sam@attic").markTaken(PLAN, seat);
+  const seats = new OwnSeats(storage);
+  expect([1, 2, 3, 4].map((seat) => seats.nodeIn(PLAN, seat))).toEqual([
+    "sam@cupboard",
+    "sam@attic",
+    undefined,
+    undefined,
+  ]);
+  seats.markFormed(PLAN, "0x01");
+  expect(seats.nodeIn("0x01", 2)).toBe("sam@attic");
+});

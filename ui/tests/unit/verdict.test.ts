@@ -5,7 +5,7 @@ import { alert } from "../../src/backend/fake/alerts";
 import { runClients } from "../../src/backend/fake/clients";
 import { START_MS } from "../../src/backend/fake/clocks";
 import { FakeKeys } from "../../src/backend/fake/keys";
-import { SCENARIOS } from "../../src/backend/fake/scenarios";
+import { ACTS, SCENARIOS } from "../../src/backend/fake/scenarios";
 import { guild, World } from "../../src/backend/fake/world";
 import { isOpen } from "../../src/model/alerts";
 import { verdictOn, type Verdict } from "../../src/model/verdict";
@@ -213,4 +213,32 @@ test("open requests do not push a missing backup off the screen", () => {
     cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me }));
   const facts = known(world);
   expect(verdictOn(facts.view, tasksIn(facts), null).second?.text).toBe("Back up your key share.");
+});
+
+test("a missing backup is only a task if that seat is the user's own computer", () => {
+  const world = new World();
+  for (const cluster of world.clusters)
+    cluster.seats = cluster.seats.map((seat) => (seat.number === 1 ? { ...seat, backup: "missing" } : seat));
+  const firstWith = (own: number[]) => {
+    const all = { ...known(world), ownSeatsOf: () => own, nodeOf: () => ({ id: 7, name: "sam@attic" }) };
+    return verdictOn(all.view, tasksIn(all), null).first;
+  };
+  expect(firstWith([2, 3])).toBeNull();
+  expect(firstWith([1, 2])).toMatchObject({
+    text: "Maya has no tested backup.",
+    actions: [{ label: "Switch to sam@attic", node: 7 }],
+  });
+});
+
+test.each([
+  [["maya-dark"], false],
+  [["maya-dark", "tomas-dark"], true],
+] as const)("after %j, the user checks their own computer, and only writes to friends", (acts, hasMessage) => {
+  const world = new World();
+  for (const act of acts) ACTS[act](world, START_MS);
+  const all = { ...known(world), ownSeatsOf: () => [1, 2] };
+  const { first } = verdictOn(all.view, tasksIn(all), null);
+  expect(first?.more).toContain("Check power, network and Hearth on Maya.");
+  const messages = first?.actions.flatMap((action) => ("copy" in action ? action.copy : [])) ?? [];
+  expect(messages).toEqual(hasMessage ? [expect.stringMatching(/^Hi Tomás,/)] : []);
 });

@@ -2,9 +2,10 @@ import { OwnSeats } from "../../model/own-computers.svelte";
 import { Failure, type SeatCommand, type SeatCommandRequest } from "../backend";
 import { PLAN } from "./forming";
 
-/** Gives all seats of the fake plan to the user, for a scenario with the prefix `own:`. */
+/** Gives all seats of the fake plan to the user, for a scenario with the prefix `own:`. A server has taken seat 2. */
 export function markOwnSeats(): void {
   new OwnSeats(localStorage).mark(PLAN, [2, 3, 4]);
+  new OwnSeats(localStorage, "sam@attic").markTaken(PLAN, 2);
 }
 
 /** Imitates `src-tauri/src/seat_command.rs`, with a shorter command. */

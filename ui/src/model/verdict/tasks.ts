@@ -11,15 +11,16 @@ import { queueProgress } from "../../screens/deposit/progress";
 import { CLIENTS_TAB } from "../clients";
 import { has } from "../features";
 import { switchIn } from "../key-shares";
+import type { NodeEntry } from "../nodes.svelte";
 import { lostSince } from "../outage";
 import { ownPart } from "../own-part";
 import { routeOfStep, setupOf } from "../setup";
-import { missingNote, missingOperators } from "../share";
+import { missingOperators, noteFor } from "../share";
 import { ssvRemedy } from "../ssv-alerts";
 import type { KnownValidator } from "../validator-names";
 import type { Action, Task } from "../verdict";
 import type { Owner } from "../withdrawal-owner.svelte";
-import { operatorWaits } from "../words";
+import { operatorName, operatorWaits } from "../words";
 import { scheduledMs } from "./activation";
 import { deriveTasks } from "./earlier-node";
 
@@ -39,6 +40,10 @@ export type Known = {
   asks: boolean;
   /** Who owns a cluster's withdrawal address. Without this, it counts as the user's. */
   ownerOf?: (cluster: ClusterView) => Owner;
+  /** The seats of a cluster that are the user's own computers. */
+  ownSeatsOf?: (cluster: ClusterView) => number[];
+  /** The node in the app's list that has a seat, if that's known. */
+  nodeOf?: (cluster: ClusterView, seat: number) => Pick<NodeEntry, "id" | "name"> | undefined;
 };
 
 /** The fields of a task that the UI adds. It only replaces the rank and text for what the node can't know. */
@@ -49,7 +54,31 @@ const NO_DETAILS: Details = { actions: [] };
 /** Returns the node's tasks in its own order, with buttons and details. For an older node, derives the tasks first. */
 export function tasksIn(known: Known): Task[] {
   const tasks = known.view.node.tasks ?? deriveTasks(known);
-  return tasks.map((task) => ({ rank: task.rank, cluster: task.cluster, text: task.text, ...details(task, known) }));
+  return [
+    ...tasks.map((task) => ({ rank: task.rank, cluster: task.cluster, text: task.text, ...details(task, known) })),
+    ...known.view.clusters.flatMap((cluster) => ownBackupTasks(cluster, known)),
+  ];
+}
+
+/**
+ * A task for each of the user's other computers that reports having no tested backup. The node can't know that those
+ * are the user's to fix. Until the deposit, its setup steps already wait for these backups.
+ */
+function ownBackupTasks(cluster: ClusterView, { ownSeatsOf, nodeOf }: Known): Task[] {
+  if (cluster.stage !== "active" && cluster.stage !== "queued") return [];
+  const own = ownSeatsOf?.(cluster) ?? [];
+  return cluster.seats
+    .filter(({ me, number, backup }) => !me && backup === "missing" && own.includes(number))
+    .map((seat) => {
+      const node = nodeOf?.(cluster, seat.number);
+      return {
+        rank: "warning",
+        cluster: cluster.id,
+        text: t("verdict.ownBackup", { name: operatorName(seat) }),
+        more: t("verdict.ownBackupMore"),
+        actions: node === undefined ? [] : [{ label: t("ownSeat.switchTo", { name: node.name }), node: node.id }],
+      };
+    });
 }
 
 function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Details {
@@ -170,7 +199,7 @@ function operatorOutageDetails(view: NodeView, waits: boolean): Details {
 }
 
 /** Details for a cluster in which this node, or every node, has stopped signing. */
-function stoppedDetails(cluster: ClusterView, { view, nowMs }: Known): Details {
+function stoppedDetails(cluster: ClusterView, { view, nowMs, ownSeatsOf }: Known): Details {
   const { id, refuses: reason } = cluster;
   const actions = [toAlerts(id)];
   if (cluster.stage !== "active") return { actions };
@@ -185,27 +214,38 @@ function stoppedDetails(cluster: ClusterView, { view, nowMs }: Known): Details {
   const lost = alert === undefined ? null : lostSince(alert.since_ms, nowMs, cluster, view.network);
   const cost =
     lost === null || view.network === null ? "" : t("stopped.lost", { amount: estimate(lost, view.network.coin) });
-  const missing = missingOperators(cluster);
-  if (missing.length > 0) actions.unshift({ label: t("note.copy"), copy: missingNote(missing, cluster, nowMs) });
+  const { text, check } = noteFor(missingOperators(cluster), cluster, nowMs, ownSeatsOf?.(cluster));
+  if (text !== null) actions.unshift({ label: t("note.copy"), copy: text });
   const loss = view.node.lacks_finality ? t("outcome.leak") : cost;
-  return { more: `${loss} ${t("stopped.oldClient")}`.trim(), actions };
+  return { more: sentences(check, loss, t("stopped.oldClient")), actions };
 }
 
 /** Details for an operator whose signatures are missing. */
-function missingOperatorDetails(cluster: ClusterView, operator: number, { nowMs, forming, keys }: Known): Details {
+function missingOperatorDetails(
+  cluster: ClusterView,
+  operator: number,
+  { nowMs, forming, keys, ownSeatsOf }: Known,
+): Details {
   const { id, stage, health, seats } = cluster;
   const seat = seats.find(({ number }) => number === operator);
   if (seat === undefined || operatorWaits(seat)) return NO_DETAILS;
 
-  const actions: Action[] = [{ label: t("note.copy"), copy: missingNote([seat], cluster, nowMs) }];
+  const { text, check } = noteFor([seat], cluster, nowMs, ownSeatsOf?.(cluster));
+  const toOperators: Action = { label: t("verdict.details"), route: { name: "operators", cluster: id } };
+  const actions: Action[] = [text === null ? toOperators : { label: t("note.copy"), copy: text }];
   const isChanging = forming !== null || switchIn(keys[id] ?? {}) !== null || seats.some((one) => one.asks_change);
   if (!isChanging && has(cluster, "key_changes"))
     actions.push({ label: t("operators.replace"), route: { name: "change-keys", cluster: id, operator } });
 
   // While the cluster is signing, add how many more operators may go offline.
   const isSigning = stage === "active" && ["lit", "low", "needs_you"].includes(health.flame);
-  if (!isSigning) return { actions };
-  return { more: health.spare === 0 ? t("verdict.noSpare") : count("cluster.spare", health.spare), actions };
+  const spare = health.spare === 0 ? t("verdict.noSpare") : count("cluster.spare", health.spare);
+  const more = sentences(check, isSigning ? spare : null);
+  return more === "" ? { actions } : { more, actions };
+}
+
+function sentences(...all: (string | null)[]): string {
+  return all.filter(Boolean).join(" ");
 }
 
 /** For a deposit that's on the chain, gives the activation time, or otherwise its progress in the deposit queue. */

@@ -19,6 +19,7 @@
   function runAction(action: Action): void {
     if ("route" in action) app.router.go(action.route);
     else if ("copy" in action) void app.copy(action.copy, t("copy.note"));
+    else if ("node" in action) void app.nodes.show(action.node);
     else if ("cancels" in action) void cancelConsolidation();
     else app.dialog = action.dialog;
   }

@@ -4,6 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Head from "../../components/Head.svelte";
+  import { names } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
@@ -31,8 +32,11 @@
 
   const jointOutages = $derived(history.latest?.together ?? []);
 
-  /** Other operators whose clients aren't all known. */
-  const seatsToAsk = $derived(operatorsToAsk(cluster));
+  /** Other operators whose clients aren't all known. The user can check their own computers, and has to ask the rest. */
+  const unknown = $derived(operatorsToAsk(cluster));
+  const ownSeats = $derived(app.ownComputers.seats.inCluster(cluster));
+  const seatsToCheck = $derived(unknown.filter(({ number }) => ownSeats.includes(number)));
+  const seatsToAsk = $derived(unknown.filter(({ number }) => !ownSeats.includes(number)));
 
   /** The table cell whose dialog is open: an operator, and what their node depends `on`. */
   let selectedCell = $state.raw<{ operator: number; on: Dependency } | null>(null);
@@ -56,8 +60,12 @@
       <p>{t("diversity.partsText")}</p>
       {#if app.ownComputers.countIn(cluster) > 1 && verdictOf(cluster, "beacon_node") === "unknown"}
         <p>{t("diversity.ownComputers")}</p>
+        <code class="box">hearth config privacy beacon-fingerprints</code>
       {/if}
       <Parts {cluster} onchoose={(operator, on) => (selectedCell = { operator, on })} />
+      {#if seatsToCheck.length > 0}<p>
+          {t("diversity.checkOwn", { names: names(seatsToCheck.map(operatorName)) })}
+        </p>{/if}
       <p><a href={href({ name: "settings", tab: "privacy", part: "disclosure" })}>{t("disclosure.title")}</a></p>
     </div>
   </Card>

@@ -161,6 +161,7 @@
         : committee.act({ action: "join", ...taken });
     if (!(await joining)) return;
 
+    if (invite !== null && !isChange(invite)) app.ownComputers.seats.markTaken(invite.plan, invite.seat);
     own.forget();
     app.invitation = "";
     app.frame.invited = null;

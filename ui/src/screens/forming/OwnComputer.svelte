@@ -30,9 +30,16 @@
   const app = useApp();
   const { newCluster, nodes, ownComputers } = app;
   const number = $derived(seat.number);
-  /** The user's other nodes, with the empty ones first. */
+  const seated = $derived(
+    forming.seats
+      .filter(({ taken }) => taken)
+      .map((one) => nodes.on(ownComputers.seats.nodeIn(forming.plan, one.number))),
+  );
+  /** The user's other nodes that have no seat in this plan, with the empty ones first. */
   const others = $derived(
-    nodes.list.filter(({ isShown }) => !isShown).toSorted((one, other) => Number(other.isEmpty) - Number(one.isEmpty)),
+    nodes.list
+      .filter((one) => !one.isShown && (one.isEmpty || !seated.includes(one)))
+      .toSorted((one, other) => Number(other.isEmpty) - Number(one.isEmpty)),
   );
 
   /** A node can't take a seat for an existing validator until it has looked that validator up. */

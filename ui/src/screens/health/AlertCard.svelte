@@ -65,7 +65,7 @@
   const advice = $derived.by(() => {
     if (open && alert.steps.some(({ say }) => say === alert.action)) return null;
     if (alert.action !== null) return alert.action;
-    if (note !== null) return count("alert.ask", note.operators, { names: note.names });
+    if (note !== null) return note.text === null ? null : count("alert.ask", note.operators, { names: note.names });
     return alert.steps.length === 0 ? t("alert.nothingToDo") : null;
   });
 
@@ -129,6 +129,7 @@
     </div>
     <h3>{title}</h3>
     <p>{alert.text}</p>
+    {#if note?.check}<p class="act">{note.check}</p>{/if}
     {#if advice !== null}<p class="act">{advice}</p>{/if}
     {#if offersExit}<ForcedExit cluster={alert.cluster} />{/if}
     {#if alert.steps.length > 0}
@@ -138,7 +139,7 @@
         {/if}
       </Disclosure>
     {/if}
-    {#if note !== null && !stepsOfferMessage}<MessageToCopy text={note.text} />{/if}
+    {#if note?.text && !stepsOfferMessage}<MessageToCopy text={note.text} />{/if}
     {#if settings !== null}<OpenSettings {settings} />{/if}
     {#if technical}<p><Tag>{alert.kind.code}</Tag></p>{/if}
     {#if link !== null}

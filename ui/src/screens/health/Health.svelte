@@ -89,7 +89,9 @@
             <AlertCard
               {alert}
               title={alertTitle(alert, clusters)}
-              note={node.stale ? null : alertNote(alert, clusters, node.nowMs)}
+              note={node.stale
+                ? null
+                : alertNote(alert, clusters, node.nowMs, (one) => app.ownComputers.seats.inCluster(one))}
               nowMs={node.nowMs}
               technical={preferences.technical}
               onsnooze={(untilMs) =>

@@ -7,7 +7,7 @@
   import { ago, offset } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { missingNote, missingOperators } from "../../model/share";
+  import { missingOperators, noteFor } from "../../model/share";
   import { operatorName, operatorTitle, pathWord, operatorStateWord } from "../../model/words";
   import SeatAbsence from "./SeatAbsence.svelte";
   import SeatCondition from "./SeatCondition.svelte";
@@ -15,13 +15,15 @@
 
   /** The details panel for one operator: their state, connection and client. */
   let { cluster, seat }: { cluster: ClusterView; seat: OperatorStatus } = $props();
-  const { node, preferences } = useApp();
+  const { node, ownComputers, preferences } = useApp();
 
   /** `null` while the node's last report is out of date, so that the state is shown as unknown. */
   const current = $derived(node.stale ? null : seat);
-  /** A message for the user to send to this operator, if they're missing. */
-  const messageToSend = $derived(
-    missingOperators(cluster).includes(seat) ? missingNote([seat], cluster, node.nowMs) : null,
+  /** What to do about this operator, if they're missing. */
+  const note = $derived(
+    !node.stale && missingOperators(cluster).includes(seat)
+      ? noteFor([seat], cluster, node.nowMs, ownComputers.seats.inCluster(cluster))
+      : null,
   );
   const facts = $derived.by(() => {
     const list: Fact[] = [];
@@ -62,8 +64,9 @@
   <SeatAbsence {cluster} {seat} nowMs={node.nowMs} />
   <Facts {facts} layout="narrow" />
   {#if !seat.me}<SeatCondition condition={seat.condition} nowMs={node.nowMs} />{/if}
-  {#if messageToSend !== null && !node.stale}
+  {#if note?.check}<p>{note.check}</p>{/if}
+  {#if note?.text}
     <p class="small muted">{t("note.title", { name: operatorName(seat) })}</p>
-    <MessageToCopy text={messageToSend} />
+    <MessageToCopy text={note.text} />
   {/if}
 </div>
