@@ -101,6 +101,20 @@ describe("the owner of a validator", () => {
       expect((fees?.y ?? Infinity) + (fees?.height ?? 0)).toBeLessThan(answer?.y ?? 0);
     }));
 
+  test("can use the execution client that the check for a staking pool lacks", () =>
+    within({ at: "/existing/1234567/split", scenario: "unused-execution" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("textbox", { name: "Keystore folder" }).fill("/home/sam/rocketpool");
+      await page.getByLabel("Keystore password").fill("secret");
+      await press(page, "Open the keystores");
+      await page.getByText("You can enter the fee recipient in the Plan step.").waitFor();
+      expect(await foldFaults(window, "text=Use this execution client")).toEqual([]);
+      await press(page, "Use this execution client");
+      await page.getByLabel("Keystore password").fill("secret");
+      await press(page, "Open the keystores");
+      await page.getByText("a contract that Hearth doesn't recognize").waitFor();
+    }));
+
   test("can continue if the old client's folder can't be checked, but only on purpose", () =>
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;

@@ -45,7 +45,7 @@ import { FakeChannels } from "./channels";
 import { find, searchHome } from "./checks";
 import { changeClients, clientLog, suggest } from "./clients";
 import { FakeCommittee, planSeats, TERMS } from "./committee";
-import { controller } from "./controller";
+import { controller, unusedExecution } from "./controller";
 import { announce, confirm, depositFiles } from "./deposits";
 import { FakeDisclosure } from "./disclosure";
 import { describe, judged, whatIf } from "./diversity";
@@ -300,11 +300,11 @@ export class FakeBackend implements Backend {
       deposits: amounts.length * this.#cluster({ cluster }).validators.length,
     }),
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
-    stake_address: (request) => controller(request, this.world.settings.builders),
+    stake_address: (request) => controller(request, this.world),
     find_keystores: () => PLACES,
     open_keystores: (request) => {
       this.#forming.keyFolder = request.folder.replace(/^~/, "/home/sam");
-      return openKeystores(request);
+      return openKeystores(request, unusedExecution(this.world) === null);
     },
     remaining_keys: remainingKeys(),
     forming: ({ code_of }) => this.#forming.show(code_of),

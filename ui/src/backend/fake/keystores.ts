@@ -28,7 +28,10 @@ export const PLACES: FindKeystoresReply = {
  * Three keystores with the password `secret`. One validator has another withdrawal address. In a folder named
  * `rocketpool`, the validators withdraw to an unknown contract.
  */
-export function openKeystores({ folder, password, validator }: OpenKeystoresRequest): OpenKeystoresReply {
+export function openKeystores(
+  { folder, password, validator }: OpenKeystoresRequest,
+  checksPool: boolean,
+): OpenKeystoresReply {
   if (password !== "secret") {
     const remedy = `Couldn't find a password that unlocks ${folder}/validators/keystore-m_0.json. Enter the keystore password.`;
     throw new Failure({
@@ -49,10 +52,12 @@ export function openKeystores({ folder, password, validator }: OpenKeystoresRequ
     left_out: [
       "Validator 1234569 was skipped. Its withdrawal address is 0x52908400098527886E0F7030069857D2E4169EE7, so it needs a separate cluster.",
     ],
-    ...(folder.includes("rocketpool") && {
-      needs_fee_recipient: true,
-      warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.contract"]),
-    }),
+    ...(!checksPool && { warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.unchecked"]) }),
+    ...(checksPool &&
+      folder.includes("rocketpool") && {
+        needs_fee_recipient: true,
+        warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.contract"]),
+      }),
   };
 }
 

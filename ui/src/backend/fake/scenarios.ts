@@ -270,6 +270,9 @@ export const SCENARIOS = {
   inviting: (world: World) => {
     forms(world, { organizer: true, stage: "inviting", held: true });
   },
+  "unused-execution": (world: World) => {
+    [world.clusters, world.executionHere] = [[], "http://127.0.0.1:8545"];
+  },
   "inviting-split": (world: World) => {
     forms(world, { organizer: true, stage: "inviting", held: true, splits: true });
   },

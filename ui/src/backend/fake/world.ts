@@ -121,6 +121,8 @@ export class World {
   clusters: FakeCluster[] = [friends()];
   /** Whether a beacon node runs on this computer. */
   beaconHere = true;
+  /** An execution client that the node finds when it needs one to check an address. */
+  executionHere: string | null = null;
   /** Whether one runs on another computer at home. */
   beaconAtHome = true;
   /** Ethereum clients that Hearth runs. */

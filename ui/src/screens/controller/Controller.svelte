@@ -17,6 +17,7 @@
     network = null,
     wantsSafe = false,
     onlyWarning = false,
+    onclient,
   }: {
     address: string;
     /** Defaults to the node's network. */
@@ -25,6 +26,8 @@
     wantsSafe?: boolean;
     /** Whether to show nothing unless the node has a warning about the address. */
     onlyWarning?: boolean;
+    /** Called once the user has saved the execution client that the node found. With this, only that offer is shown. */
+    onclient?: () => void;
   } = $props();
 
   const { backend } = useApp();
@@ -43,11 +46,13 @@
 
   /** Saves an execution client that the node has found, and repeats the lookup with it. */
   async function useClient(url: string): Promise<void> {
-    if (await settings.change({ execution_client: url })) await query.ask({ address, network });
+    if (!(await settings.change({ execution_client: url }))) return;
+    if (onclient === undefined) await query.ask({ address, network });
+    else onclient();
   }
 </script>
 
-{#if reply !== null && (reply.warning || !onlyWarning)}
+{#if reply !== null && (onclient === undefined ? reply.warning || !onlyWarning : reply.found_client !== undefined)}
   <div class="stack gap-2 controller">
     {#if wantsSafe && reply.kind !== "safe" && reply.kind !== "unknown"}
       <Notice tone="warning"><p>{t("plan.noSafe")} {reply.summary}</p></Notice>

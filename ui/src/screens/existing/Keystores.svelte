@@ -24,12 +24,14 @@
   let {
     title,
     validator = null,
+    folder = $bindable(""),
     onopened,
     onback,
   }: {
     title?: string;
     /** The public key of the validator that the user is mainly looking for. */
     validator?: string | null;
+    folder?: string;
     onopened: (reply: OpenKeystoresReply) => void;
     /** Makes this a page of the wizard, instead of a card. */
     onback?: () => void;
@@ -39,7 +41,6 @@
   const { backend, server } = app;
   const findQuery = new Query(backend, "find_keystores");
   const openQuery = new Query(backend, "open_keystores");
-  let folder = $state("");
   let password = $state("");
   const places = $derived(findQuery.latest?.places ?? []);
 

@@ -8,6 +8,8 @@
   import { t } from "../../lib/messages";
   import type { ExistingRoute } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import Controller from "../controller/Controller.svelte";
+  import { lidoOf } from "../forming/plan";
   import Question from "../setup/Question.svelte";
   import Keystores from "./Keystores.svelte";
   import NextFooter from "./NextFooter.svelte";
@@ -19,7 +21,8 @@
    */
   let { route, pubkey }: { route: ExistingRoute; pubkey: string } = $props();
 
-  const { router } = useApp();
+  const { router, toasts } = useApp();
+  let folder = $state("");
   let reply = $state.raw<OpenKeystoresReply | null>(null);
   const selected = new SvelteSet<string>();
   const keysPage: ExistingRoute = $derived({ name: "existing", validator: route.validator, way: "split" });
@@ -37,12 +40,19 @@
     selected.clear();
     selected.add(pubkey);
   }
+
+  /** The node only checks for a staking pool when it opens the keystores, and the UI doesn't keep their password. */
+  function checkAgain(): void {
+    reply = null;
+    toasts.show(t("split.checkAgain"));
+  }
 </script>
 
 {#if reply === null}
   <Question title={t("split.ask")} sentence={t("split.sentence")}>
     <Keystores
       validator={pubkey}
+      bind:folder
       onopened={showValidators}
       onback={() => {
         router.go({ ...keysPage, way: null });
@@ -63,7 +73,14 @@
       {#if !reply.validators.some((one) => one.pubkey === pubkey)}
         <Notice tone="warning"><p>{t("split.missing")}</p></Notice>
       {/if}
-      {#if reply.warning !== undefined}<Notice tone="warning"><p>{reply.warning}</p></Notice>{/if}
+      {#if reply.warning !== undefined}
+        {@const address = reply.withdrawal_address}
+        <Notice tone="warning"><p>{reply.warning}</p></Notice>
+        {#if address !== null && lidoOf(address) === undefined}
+          <p>{t("split.feesLater")}</p>
+          <Controller {address} onclient={checkAgain} />
+        {/if}
+      {/if}
       {#each reply.validators as { pubkey: key, index } (key)}
         <Confirmation
           text={t("split.validator", { index })}
