@@ -146,4 +146,23 @@ describe("a staker with computers of their own", () => {
       await page.getByText("Check there, then enter them in the table.").waitFor();
       expect(await page.innerText("main")).not.toContain("Ask the others");
     }));
+
+  test("sees no friend in the ring before choosing who takes the seats", () =>
+    within({ scenario: "empty", at: "/existing" }, async ({ page }) => {
+      expect(await page.innerText("[data-seat='2'] .name")).toBe("Seat 2");
+    }));
+
+  test("isn't sent to seat 1 from seat 1, and learns that a home network needs no relay", () =>
+    within({ scenario: "own:unreachable", at: "/forming" }, async ({ page }) => {
+      await page.getByText("you don't need a relay").waitFor();
+      expect(await page.innerText("main")).not.toContain("the one in seat 1");
+    }));
+
+  test("reads who controls the withdrawal address right below it", () =>
+    within({ scenario: "own:agreeing-split", at: "/forming" }, async ({ page }) => {
+      await page.getByText("This is a regular account.").waitFor();
+      expect(await page.innerText("main")).toMatch(
+        /Fee recipient[^]*Withdrawal address[^]*regular account[^]*Validator key/,
+      );
+    }));
 });

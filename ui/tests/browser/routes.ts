@@ -252,6 +252,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   },
   { name: "own-join", at: "/join/1/friends", scenario: "own:empty" },
   { name: "own-words", at: "/forming", scenario: "own:agreeing", answer: "ol[aria-label^=Words]" },
+  { name: "own-words-split", at: "/forming", scenario: "own:agreeing-split", answer: "ol[aria-label^=Words]" },
   { name: "forming-unreachable", at: "/forming", scenario: "unreachable" },
   { name: "forming-offline", at: "/forming", scenario: "offline" },
   { name: "forming-agreeing", at: "/forming", scenario: "agreeing", answer: "ol[aria-label^=Words]" },

@@ -15,6 +15,9 @@
     path = $bindable(),
     without = $bindable(),
   }: { found: FoundHistory | null; path: string; without: boolean } = $props();
+
+  /** A longer path may be cut off in the field, so it's repeated below. */
+  const FITS_IN_FIELD = 32;
 </script>
 
 <!-- The field stays when it isn't needed, so that no other button moves under the pointer. -->
@@ -31,6 +34,7 @@
     hint={t("split.historyHint")}
     bind:value={path}
   />
+  {#if path.length > FITS_IN_FIELD}<p class="small number">{path}</p>{/if}
 </fieldset>
 <Confirmation text={t("split.withoutHistory")} bind:checked={without} />
 

@@ -67,17 +67,6 @@
       }),
       ...(splitKeys.length > 0 && { note: t("forming.noDeposit") }),
     },
-    ...(multipleAddresses.length > 0
-      ? []
-      : [
-          {
-            term: t(plan.shared === undefined ? "forming.withdrawal" : "shared.safeAddress"),
-            gloss: t("gloss.withdrawalAddress"),
-            value: plan.withdrawal_address,
-            copy: plan.withdrawal_address,
-            note: ownComputers.t(plan.shared === undefined ? "forming.owner" : "shared.sendNothing"),
-          },
-        ]),
     // A changed cluster keeps its current fee recipient, which may differ from the one in its cluster lock.
     ...(isChange || plan.shared !== undefined
       ? []
@@ -89,7 +78,18 @@
             copy: plan.fee_recipient,
           },
         ]),
-    ...splitKeys.map((key) => ({ term: t("sheet.validatorKey"), value: key })),
+    // This comes last, because the note on who controls it follows.
+    ...(multipleAddresses.length > 0
+      ? []
+      : [
+          {
+            term: t(plan.shared === undefined ? "forming.withdrawal" : "shared.safeAddress"),
+            gloss: t("gloss.withdrawalAddress"),
+            value: plan.withdrawal_address,
+            copy: plan.withdrawal_address,
+            note: ownComputers.t(plan.shared === undefined ? "forming.owner" : "shared.sendNothing"),
+          },
+        ]),
   ]);
 </script>
 
@@ -113,6 +113,9 @@
     </div>
   {:else}
     <Controller address={plan.withdrawal_address} network={plan.network} />
+  {/if}
+  {#if splitKeys.length > 0}
+    <Facts layout="rows" facts={splitKeys.map((key) => ({ term: t("sheet.validatorKey"), value: key }))} />
   {/if}
   {#if warns && !showsRisks}
     <div class="small"><Disclosure title={t("risk.title")}><RiskList compact facts={riskFacts} /></Disclosure></div>

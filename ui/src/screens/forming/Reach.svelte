@@ -54,6 +54,7 @@
   <div class="stack">
     <p role="status" class={needsChoice ? "lead" : "muted"}>{reach.found}</p>
     {#if reach.remedy !== null}<p>{reach.remedy}</p>{/if}
+    {#if needsChoice && offersHomeNetwork}<p>{t("reach.oneHomeHint")}</p>{/if}
     {#if hasNoInvitation}<p>{t("reach.noInvitation")}</p>{/if}
     {#if reach.needs_relay}<p>{t("reach.question")}</p>{/if}
     {#if reach.relay_learns !== null}<p class="small muted">{reach.relay_learns}</p>{/if}

@@ -51,10 +51,10 @@ export function guestsOf(forming: Forming): { number: number; name: string }[] {
 }
 
 /** Describes the current stage of the setup in a sentence. `say` looks up the text. */
-export function stageSentence({ stage, seats }: Forming, say = t): string {
-  return stage === "inviting" && seats.every((seat) => seat.taken)
-    ? say("forming.stage.drawing")
-    : say(`forming.stage.${stage}`);
+export function stageSentence({ stage, seats, me }: Forming, say = t): string {
+  if (stage !== "inviting") return say(`forming.stage.${stage}`);
+  if (seats.every((seat) => seat.taken)) return say("forming.stage.drawing");
+  return say(me === 1 ? "forming.stage.inviting" : "forming.stage.invited");
 }
 
 /** Returns the operators who didn't respond in the last key ceremony. Older nodes don't report `silent`. */

@@ -15,7 +15,8 @@ export function plannedSeating(planned: readonly PlannedSeat[]): Seating {
   const seats = planned.map(({ kind, name = "" }, index): Seat => ({
     number: index + 1,
     me: kind === "me",
-    name: name === "" ? kindWord(kind) : name,
+    // "friend" is also the default for a seat that nobody has decided on.
+    name: name || (kind === "friend" ? t("seatPlan.seat", { number: index + 1 }) : kindWord(kind)),
     initial: initialOf(name, index + 1),
     level: name === "" && kind !== "me" ? "free" : "taken",
     state: "",
