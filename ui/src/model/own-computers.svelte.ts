@@ -69,7 +69,10 @@ export class OwnSeats {
       typeof planOrCluster === "string"
         ? this.#marked.find((one) => one.cluster === planOrCluster)
         : this.#find(planOrCluster, null);
-    return seat === 1 ? marked?.markedOn : marked?.takenOn?.[seat];
+    if (marked === undefined) return undefined;
+    const { markedOn, takenOn = {} } = marked;
+    // Seats are marked on the organizer's node, unless the user claimed an invitation in another computer's app.
+    return seat === 1 && !Object.values(takenOn).includes(markedOn) ? markedOn : takenOn[seat];
   }
 
   /** Records which cluster a plan has become. */

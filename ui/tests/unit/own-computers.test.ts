@@ -108,3 +108,10 @@ test("the app remembers which node took a seat, and a node can only claim one of
   seats.markFormed(PLAN, "0x01");
   expect(seats.nodeIn("0x01", 2)).toBe("sam@attic");
 });
+
+test("a node that claimed an invitation isn't taken for the organizer's", () => {
+  const seats = new OwnSeats(storageWith());
+  seats.mark(PLAN, [2]);
+  seats.markTaken(PLAN, 2);
+  expect([1, 2].map((seat) => seats.nodeIn(PLAN, seat))).toEqual([undefined, null]);
+});
