@@ -89,6 +89,7 @@
 <style>
   /* While these controls stick, cancel the page's scroll padding, so that focusing them doesn't scroll. */
   @media (min-height: 640px) {
+    :global(form):has(.sticks),
     .sticks :global(:is(input, button)) {
       scroll-margin-bottom: -7rem;
     }

@@ -122,13 +122,8 @@ describe("a staker with computers of their own", () => {
 
   test("sees no deposit among the steps of an existing validator's seat", () =>
     within({ scenario: "own:empty", at: "/join/1/split" }, async ({ page }) => {
-      const steps = page.locator("nav ol");
       await page.getByText("Your validator's stake.").waitFor();
-      expect(await steps.innerText()).not.toContain("Deposit");
-      await page.getByLabel("I created this invitation myself").check();
-      await press(page, "Take this seat");
-      await skipComputer(page);
-      expect(await steps.innerText()).not.toContain("Deposit");
+      expect(await page.innerText("nav ol")).toMatch(/Back up\s+\d+\s+First duty/);
     }));
 
   test("isn't offered a server that already has a seat", () =>

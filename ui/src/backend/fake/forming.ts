@@ -304,9 +304,9 @@ export class FakeForming {
   }
 
   take({ link, seat, wallet }: TakeSeatRequest): { forming: Forming | null } {
-    const { split } = this.read(link).plan;
+    this.read(link);
     if (link.includes("unchecked")) throw refusal(UNCHECKED);
-    this.#plan = wallet === undefined ? { ...PLAN, split } : sharing(PLAN, { own_wallet: wallet });
+    this.#plan = wallet === undefined ? PLAN : sharing(PLAN, { own_wallet: wallet });
     this.#record = null;
     this.#takeSeat(2, seat.nickname);
     return this.show(null);

@@ -1,9 +1,11 @@
 import { OwnSeats } from "../../model/own-computers.svelte";
 import { Failure, type SeatCommand, type SeatCommandRequest } from "../backend";
 import { PLAN } from "./forming";
+import type { World } from "./world";
 
-/** Gives all seats of the fake plan to the user, for a scenario with the prefix `own:`. A server has taken seat 2. */
-export function markOwnSeats(): void {
+/** Gives all seats of the fake plan and clusters to the user, for a scenario with the prefix `own:`. A server has taken seat 2. */
+export function markOwnSeats({ clusters }: World): void {
+  for (const { name } of clusters) new OwnSeats(localStorage).mark({ ...PLAN, name }, [2, 3, 4]);
   new OwnSeats(localStorage).mark(PLAN, [2, 3, 4]);
   new OwnSeats(localStorage, "sam@attic").markTaken(PLAN, 2);
 }

@@ -32,11 +32,11 @@ export function startFake(asked: string, held: boolean): { backend: FakeBackend;
   // With a prefix, a scenario plays in a practice: `rehearsal:agreeing`.
   world.practice = (["rehearsal", "demo"] as const).find((kind) => asked.startsWith(`${kind}:`)) ?? null;
   if (asked.startsWith("server:")) world.server = "sam@cupboard";
-  if (asked.startsWith("own:")) markOwnSeats();
   if (asked.startsWith("nodes:") || asked.startsWith("own:")) world.savedServers = Object.keys(OWN_SERVERS);
   const name = asked.slice(asked.indexOf(":") + 1);
   const scenario: Scenario = name in SCENARIOS ? (name as Scenario) : "calm";
   SCENARIOS[scenario](world);
+  if (asked.startsWith("own:")) markOwnSeats(world);
   restoreServer(world);
   // Sam has the second seat, and has already said that the withdrawal address is theirs.
   const storage = world.server === null ? localStorage : serverStorage(localStorage, world.server);
