@@ -4,7 +4,7 @@
 import type { Alert, AlertKind, ClusterView, Health, OperatorStatus } from "$api";
 
 import { atClock, howLong, names } from "../lib/format";
-import { t } from "../lib/messages";
+import { count, t } from "../lib/messages";
 import { operatorName } from "./words";
 
 /** Message for an offline operator. */
@@ -62,7 +62,10 @@ export function noteFor(
     names: names(people.map(operatorName)),
     operators: people.length,
     text: people.length === 0 ? null : missingNote(people, cluster, nowMs),
-    check: computers.length === 0 ? null : t("note.checkOwn", { names: names(computers.map(operatorName)) }),
+    check:
+      computers.length === 0
+        ? null
+        : count("note.checkOwn", computers.length, { names: names(computers.map(operatorName)) }),
   };
 }
 

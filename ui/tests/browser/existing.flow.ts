@@ -175,12 +175,15 @@ describe("the owner of a validator", () => {
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
       await splitUpToRemoval(window);
-      await press(page, "Check again", "Start the key ceremony");
+      await press(page, "Check again");
+      await page.getByText("/home/sam/.lighthouse/hoodi/validators/slashing_protection.sqlite").waitFor();
+      await press(page, "Start the key ceremony");
       await pass(window, 12);
       await press(page, "Continue");
       await pass(window, 2);
       await isAt(page, "Back up your key share");
       expect(await currentStep(window)).toMatch(/^\d+ Back up$/);
+      expect(await page.innerText("nav ol")).not.toContain("Deposit");
     }));
 
   test("is warned about a pool's validator, and has to enter its fee recipient", () =>

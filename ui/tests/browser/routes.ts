@@ -251,6 +251,8 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
     click: "button:has-text('Add a computer') >> nth=0",
   },
   { name: "own-join", at: "/join/1/friends", scenario: "own:empty" },
+  { name: "own-join-split", at: "/join/1/split", scenario: "own:empty" },
+  { name: "own-dark", at: "/", scenario: "own:dark" },
   { name: "own-words", at: "/forming", scenario: "own:agreeing", answer: "ol[aria-label^=Words]" },
   { name: "own-words-split", at: "/forming", scenario: "own:agreeing-split", answer: "ol[aria-label^=Words]" },
   { name: "forming-unreachable", at: "/forming", scenario: "unreachable" },

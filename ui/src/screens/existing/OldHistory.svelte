@@ -34,7 +34,7 @@
     hint={t("split.historyHint")}
     bind:value={path}
   />
-  {#if path.length > FITS_IN_FIELD}<p class="small number">{path}</p>{/if}
+  {#if path.length > FITS_IN_FIELD}<p class="small">{path}</p>{/if}
 </fieldset>
 <Confirmation text={t("split.withoutHistory")} bind:checked={without} />
 
