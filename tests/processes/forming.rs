@@ -34,6 +34,8 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
 const NAMES: [&str; 4] = ["Sam", "Maya", "Priya", "Tomás"];
+const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
+
 /// Operator with a node and a connection as the app has it.
 pub(crate) struct Owner {
     folder: PathBuf,
@@ -88,6 +90,10 @@ impl Lobby {
         for (owner, link) in self.all.iter_mut().skip(1).zip(links) {
             owner.takes(&link).await.expect("the seat is free");
         }
+        self.wait_for_words().await
+    }
+
+    async fn wait_for_words(&mut self) -> Vec<Forming> {
         self.each("the words", |forming| {
             forming.stage == FormingStage::Agreeing && forming.words.len() == 6
         })
@@ -424,7 +430,6 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     ));
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let (proxy, is_stalled) = finality_proxy(&beacon).await;
-    lobby.all[0].follow_url(proxy).await;
     let root = chain.lock().spec().genesis_validators_root;
     write_teku_history(&folder, root, known, 1);
     let open = |password: &str| OpenKeystoresRequest {
@@ -433,17 +438,15 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         validator: None,
     };
     let sam = &mut lobby.all[0];
-    let deadline = Instant::now() + TIMEOUT;
+    let blind = sam.window.open_keystores(open("the password")).await.expect("they open");
+    assert!(
+        matches!(&blind.left_out[..], [reason] if reason.contains(SET_BEACON_NODE)),
+        "{blind:?}"
+    );
+    sam.follow_url(proxy).await;
     let wrong = sam.window.open_keystores(open("another one")).await.expect_err("it opens nothing");
     assert!(wrong.remedy.starts_with("Couldn't find a password that unlocks"), "{wrong:?}");
-    let opened = loop {
-        let opened = sam.window.open_keystores(open("the password")).await.expect("they open");
-        if !opened.validators.is_empty() {
-            break opened;
-        }
-        sam.node.assert_in_time(deadline, format_args!("the node reads the chain: {opened:?}"));
-        tokio::time::sleep(STATE_POLL_INTERVAL).await;
-    };
+    let opened = sam.window.open_keystores(open("the password")).await.expect("they open");
     assert_eq!(Vec::from_iter(opened.validators.iter().map(|it| it.pubkey)), [known]);
     assert!(opened.left_out.concat().contains(&unknown.abbreviated()), "{opened:?}");
 
@@ -488,15 +491,21 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     }
     let links = sam.invites(plan).await;
     let blind = lobby.all[1].takes(&links[0]).await.expect_err("it cannot check the validator");
-    assert!(blind.remedy.contains("you need a beacon node"), "{blind:?}");
-    for friend in &mut lobby.all[1..] {
+    assert!(blind.remedy.contains(SET_BEACON_NODE), "{blind:?}");
+    // Each joiner takes the seat right after choosing a beacon node, while it's still connecting.
+    for (friend, link) in lobby.all[1..].iter_mut().zip(links) {
         friend.follow(&beacon).await;
-        while friend.window.stake(StakeRequest { validator: "0".into() }).await.is_err() {
-            friend.node.assert_in_time(deadline, "the node reads the chain");
-            tokio::time::sleep(STATE_POLL_INTERVAL).await;
-        }
+        friend.takes(&link).await.expect("it waits for its beacon node");
     }
-    let seen = lobby.take_seats(links).await;
+    // The app saves the nickname right before it takes a seat, which must not cause a reconnection.
+    let maya = &mut lobby.all[1];
+    let rename =
+        ChangeSettingsRequest { nickname: Some("May".into()), ..ChangeSettingsRequest::default() };
+    maya.window.change_settings(rename).await.expect("it's a valid name");
+    maya.window.stake(StakeRequest { validator: "0".into() }).await.expect("it's connected");
+    let seen = lobby.wait_for_words().await;
+    let log = std::fs::read_to_string(lobby.all[1].folder.join("node.log")).expect("it has a log");
+    assert_eq!(log.matches("connected to beacon node").count(), 1, "{log}");
     assert!(seen.iter().all(|one| one.plan.split == [known] && !one.needs_keystores), "{seen:#?}");
     lobby.agree().await;
     let sam = &mut lobby.all[0];
@@ -509,11 +518,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         .expect_err("there is no key");
     assert!(early.remedy.contains("Open them again"), "{early:?}");
     assert_ends(sam.cluster("continue"), false, &["hearth cluster create --split-keys-dir"]);
-    let deadline = Instant::now() + TIMEOUT;
-    while sam.window.stake(StakeRequest { validator: "0".into() }).await.is_err() {
-        sam.node.assert_in_time(deadline, "the node reads the chain again");
-        tokio::time::sleep(STATE_POLL_INTERVAL).await;
-    }
+    sam.window.stake(StakeRequest { validator: "0".into() }).await.expect("it connects again");
     lobby.get_ready().await;
     let sam = &mut lobby.all[0];
     add_disabled_validator(&chain, &folder.join("more"), lower);

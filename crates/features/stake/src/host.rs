@@ -66,6 +66,11 @@ pub trait Host: Send + Sync + 'static {
     fn left_folders(&self) -> Vec<StakeFolder>;
     /// The node's beacon nodes. `None` until one of them has responded.
     fn beacons(&self) -> Option<Arc<BeaconNodes>>;
+    /// Like [`Self::beacons`], but waits briefly if the node is still connecting. Commands use this,
+    /// because they can arrive right after the node has started or its settings have changed.
+    fn wait_for_beacons(&self) -> impl Future<Output = Option<Arc<BeaconNodes>>> + Send {
+        async { self.beacons() }
+    }
     /// The URL of the node's execution client.
     fn execution_client(&self) -> Option<String>;
     /// Whether the node takes bids from block builders.

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
@@ -31,6 +32,9 @@ use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey, 
 use tokio::sync::watch;
 
 use crate::cluster_handles::ClusterHandles;
+
+/// How long a command waits for a connection to the beacon nodes that is still being made.
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The parts of the node that the stake service uses.
 pub(crate) struct StakeHost {
@@ -128,6 +132,15 @@ impl Host for StakeHost {
 
     fn beacons(&self) -> Option<Arc<BeaconNodes>> {
         self.beacons.borrow().upgrade()
+    }
+
+    async fn wait_for_beacons(&self) -> Option<Arc<BeaconNodes>> {
+        if !self.settings.in_effect().beacon_nodes.is_empty() {
+            let mut beacons = self.beacons.clone();
+            let connected = beacons.wait_for(|beacons| beacons.strong_count() > 0);
+            let _may_time_out = tokio::time::timeout(CONNECTION_TIMEOUT, connected).await;
+        }
+        self.beacons()
     }
 
     fn execution_client(&self) -> Option<String> {

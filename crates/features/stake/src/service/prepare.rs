@@ -87,7 +87,7 @@ impl<H: Host> StakeService<H> {
             deposits: None,
             for_new_transaction: true,
         };
-        let states = match self.host.beacons() {
+        let states = match self.host.wait_for_beacons().await {
             Some(beacons) => read_all_beacon_nodes(&beacons, &query).await,
             None => Vec::new(),
         };

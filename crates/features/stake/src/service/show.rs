@@ -54,7 +54,7 @@ impl<H: Host> StakeService<H> {
             deposits: Some(QueueRead::Watch),
             for_new_transaction: true,
         };
-        let state = match self.host.beacons() {
+        let state = match self.host.wait_for_beacons().await {
             Some(beacons) => read_first_beacon_node(&beacons, &query).await,
             None => Err(Refusal::NoBeaconNode),
         };

@@ -17,6 +17,7 @@ use crate::split::{partition_splittable, pool_warning, require_finalizing_chain}
 impl<H: Host> StakeService<H> {
     /// Reads these validators from one beacon node. The reply lists those that can be split, and
     /// its `left_out` has the reason for each of the others. If the read fails, all are left out.
+    /// Without a usable beacon node, they share one reason.
     ///
     /// A cluster has one withdrawal address: that of the first validator that can be split. The
     /// `preferred` validator is tried first.
@@ -33,11 +34,16 @@ impl<H: Host> StakeService<H> {
             names: keys.iter().copied().map(ValidatorName::Key).collect(),
             ..StateQuery::default()
         };
-        let state = match self.host.beacons() {
+        let state = match self.host.wait_for_beacons().await {
             Some(beacons) => read_first_beacon_node(&beacons, &query).await,
             None => Err(Refusal::NoBeaconNode),
         };
-        partition_splittable(&keys, state.as_ref(), &self.clusters().await.validators)
+        let mut reply =
+            partition_splittable(&keys, state.as_ref(), &self.clusters().await.validators);
+        if matches!(state, Err(Refusal::NoBeaconNode)) && !keys.is_empty() {
+            reply.left_out = vec![text!("split.noBeaconNode")];
+        }
+        reply
     }
 
     /// If the validators in `reply` may belong to a staking pool, adds a warning. If they withdraw to
@@ -68,7 +74,7 @@ impl<H: Host> StakeService<H> {
         if keys.is_empty() {
             return Ok(None);
         }
-        let Some(beacons) = self.host.beacons() else { return Ok(None) };
+        let Some(beacons) = self.host.wait_for_beacons().await else { return Ok(None) };
 
         let states = read_all_beacon_nodes(&beacons, &StateQuery::default()).await;
         require_finalizing_chain(&states)
@@ -105,6 +111,9 @@ impl<H: Host> StakeService<H> {
         finality?;
 
         let OpenKeystoresReply { withdrawal_address, left_out: exclusion_reasons, .. } = reply;
+        if exclusion_reasons == [text!("split.noBeaconNode")] {
+            return Err(UiError::value_refused(text!("split.noBeaconNode")));
+        }
         if !exclusion_reasons.is_empty() {
             return Err(UiError::value_refused(text!(
                 "split.unchecked",

@@ -51,6 +51,13 @@ pub(super) async fn connect(
     Ok(Some(Connection { beacon: connection.beacon.with_proposals(proposals), ..connection }))
 }
 
+/// Whether all the settings that [`connect`] reads are the same in both.
+pub(super) fn connects_alike(one: &Settings, other: &Settings) -> bool {
+    one.beacon_nodes == other.beacon_nodes
+        && one.graffiti == other.graffiti
+        && one.builders == other.builders
+}
+
 async fn connect_or_resume(
     urls: &[NodeUrl],
     events: &StatusSender,

@@ -1,7 +1,7 @@
 //! What the node does while no cluster can run: it waits for the owner to set one up, or for the
 //! power to come back.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use hearth_history::chain_search::ChainSearch;
 use hearth_home::clock;
@@ -13,7 +13,7 @@ use hearth_setup::ClusterImporter;
 use hearth_types::ClusterId;
 use tokio_util::sync::CancellationToken;
 
-use super::beacon_connection::{Connection, connect, monitor_beacon_nodes};
+use super::beacon_connection::{Connection, connect, connects_alike, monitor_beacon_nodes};
 use crate::parts::Parts;
 use crate::run_error::RunError;
 use crate::runner::RunnerFolder;
@@ -43,7 +43,8 @@ pub(super) async fn wait_for_cluster(
 
         let clusters = list()?;
         let has_no_beacon_node = settings.beacon_nodes.is_empty();
-        // Any connection from the previous pass has been dropped.
+        // The previous pass's connection is over, even if a read in progress still holds it.
+        node.beacons.send_replace(Weak::new());
         events.send(StatusEvent::NoChain);
         if !clusters.is_empty() {
             tracing::info!("found a cluster, starting its duties");
@@ -93,10 +94,25 @@ pub(super) async fn wait_for_cluster(
             );
         };
 
+        // A change of another setting, such as the nickname, must not interrupt a connection.
+        let needs_new_pass = async {
+            let mut changed = changed;
+            loop {
+                changed.await;
+                changed = settings_handle.changed();
+                let is_connected = node.beacons.borrow().strong_count() > 0;
+                let has_no_cluster = list().is_ok_and(|clusters| clusters.is_empty());
+                let is_same = connects_alike(&settings, &settings_handle.in_effect());
+                if !(is_connected && has_no_cluster && is_same) {
+                    break;
+                }
+            }
+        };
+
         // Follow the chain until something changes, and then start over with the new settings.
         tokio::select! {
             () = stop.cancelled() => return Ok(()),
-            () = changed => {}
+            () = needs_new_pass => {}
             () = arrived => {}
             () = follow_chain => {}
         }
