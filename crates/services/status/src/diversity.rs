@@ -74,7 +74,13 @@ pub fn diversity_of_seats(seats: &[OperatorStatus], needed: usize) -> DiversityV
     let mut risks: Vec<SharedRisk> =
         parts.iter().filter_map(|part| assess_part(seats, size, part)).collect();
     // The worst risk comes first. The sort is stable, so ties stay in the order of their names.
-    risks.sort_by_key(|risk| (Reverse(risk.effect), risk.on, Reverse(risk.operators.len())));
+    risks.sort_by_key(|risk| {
+        // Operators who share a connection also share its provider. The connection explains both, so
+        // it comes first unless the provider affects more operators.
+        let is_provider = risk.on == Dependency::Provider;
+        let on = if is_provider { Dependency::Connection } else { risk.on };
+        (Reverse(risk.effect), on, Reverse(risk.operators.len()), is_provider)
+    });
     let worst = risks.first().map(|risk| risk.effect).unwrap_or_default();
 
     // Repeat the assessment for the worst case, in which all unknown parts are the same one.

@@ -144,7 +144,7 @@ fn verdict_is_one_sentence() {
         (
             Connection,
             &[&["line 1"], &["line 1"], &["line 3"], &["line 4"]],
-            "If the connection shared by Maya and you fails, 2 operators are left, and you need 3.",
+            "If the internet connection shared by Maya and you fails, 2 operators are left, and you need 3.",
         ),
         (
             ConsensusClient,
@@ -153,6 +153,22 @@ fn verdict_is_one_sentence() {
         ),
     ] {
         assert_eq!(diversity(&cluster_of(on, operators)).sentence, sentence);
+    }
+}
+
+#[test]
+fn shared_connection_comes_before_its_provider_unless_that_affects_more_operators() {
+    for (providers, cause) in [
+        ([1, 1, 3, 3], "If the internet connection shared by Maya and you fails,"),
+        ([1, 1, 1, 4], "If operator 1's internet provider fails, only one operator is left"),
+    ] {
+        let mut cluster = cluster_of(Dependency::Connection, &[&["a"], &["a"], &["b"], &["c"]]);
+        for (seat, number) in cluster.seats.iter_mut().zip(providers) {
+            let provider = seat.dependencies.iter_mut().find(|it| it.on == Dependency::Provider);
+            provider.unwrap().values = vec![Some(hearth_text::text!("dependency.network", number))];
+        }
+        let sentence = diversity(&cluster).sentence;
+        assert!(sentence.starts_with(cause), "{sentence}");
     }
 }
 

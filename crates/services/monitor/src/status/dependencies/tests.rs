@@ -136,16 +136,20 @@ fn addresses_show_who_shares_a_connection_or_a_provider() {
             let found =
                 |on| shown(&facts, &[], operator, on).map(|(name, _)| name).unwrap_or_default();
             let expected = |kind: &str, number: &str| {
-                if number.is_empty() { String::new() } else { format!("{kind} {number}") }
+                if number.is_empty() {
+                    String::new()
+                } else {
+                    format!("operator {number}'s internet {kind}")
+                }
             };
             assert_eq!(
                 found(Connection),
-                expected("line", connection),
+                expected("connection", connection),
                 "{name}: operator {operator}"
             );
             assert_eq!(
                 found(Provider),
-                expected("network", provider),
+                expected("provider", provider),
                 "{name}: operator {operator}"
             );
         }
@@ -167,6 +171,9 @@ fn home_network_is_a_risk_without_a_public_address_except_in_a_practice_run() {
 
 #[test]
 fn same_name_shows_a_shared_connection_unless_the_addresses_differ() {
+    const SECOND: &str = "operator 2's internet connection";
+    const THIRD: &str = "operator 3's internet connection";
+
     let mut facts = DependencyFacts::default();
     for (operator, name) in [(2, "Home"), (3, "home"), (4, "Office")] {
         let connection = Some(name.to_owned());
@@ -176,14 +183,14 @@ fn same_name_shows_a_shared_connection_unless_the_addresses_differ() {
         [2, 3, 4]
             .map(|it| shown(facts, &[], it, Dependency::Connection).map_or("?".into(), |it| it.0))
     };
-    assert_eq!(lines(&facts), ["line 2", "line 2", "?"]);
+    assert_eq!(lines(&facts), [SECOND, SECOND, "?"]);
     facts.connected(2, "/ip4/198.51.100.1/tcp/3610");
     facts.connected(3, "/ip4/192.0.2.1/tcp/3610");
-    assert_eq!(lines(&facts), ["line 2", "line 3", "?"]);
+    assert_eq!(lines(&facts), [SECOND, THIRD, "?"]);
 
     // An operator without an address doesn't join two that are known to be apart.
     facts.reported.get_mut(&4).unwrap().connection = Some("home".to_owned());
-    assert_eq!(lines(&facts), ["line 2", "line 3", "?"]);
+    assert_eq!(lines(&facts), [SECOND, THIRD, "?"]);
 }
 
 #[test]
