@@ -31,6 +31,19 @@ pub(crate) fn lines(
     let mut lines = task_lines(view, service, is_not_next, &complete);
 
     if let Some(next) = next {
+        // Some commands need a beacon node, so don't wait for that step's turn to mention it.
+        let lacks_beacon_node = view.beacons.is_empty()
+            && view.node.clients.is_none()
+            && setup
+                .step(SetupStepKind::Clients)
+                .is_some_and(|it| it.state == SetupStepState::Open);
+        if lacks_beacon_node && next.kind != SetupStepKind::Clients {
+            lines.push(format!(
+                "\nYour node has no beacon node yet. To use your own: {}",
+                complete(SET_BEACON_NODE)
+            ));
+        }
+
         let done = setup.steps.iter().filter(|step| step.state == SetupStepState::Done).count();
         lines.push(format!(
             "\nNext step: {} ({done} of {} steps done)",
@@ -255,6 +268,21 @@ mod tests {
                 "  Waiting for Maya.   (hearth cluster join --data-dir d)",
             ]
         );
+    }
+
+    #[test]
+    fn missing_beacon_node_is_mentioned_once_whichever_step_is_next() {
+        let step = |kind: &str, state: &str| json!({"kind": kind, "state": state, "title": "", "text": "", "waiting_for": [], "can_skip": false});
+        for (next, clients, mentions) in
+            [("name", "open", 1), ("clients", "open", 1), ("name", "done", 0)]
+        {
+            let steps = [step("name", "open"), step("clients", clients)];
+            let mut view = NodeView::default();
+            view.node.setup =
+                from_value(json!({"steps": steps, "next": next, "guided": true})).unwrap();
+            let text = lines(&view, Service::Missing, str::to_owned).concat();
+            assert_eq!(text.matches(SET_BEACON_NODE).count(), mentions, "{text}");
+        }
     }
 
     #[test]
