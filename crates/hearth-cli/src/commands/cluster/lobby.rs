@@ -309,7 +309,7 @@ async fn accept(
     let options = &arguments.options.with_name(node).await?;
     if !arguments.yes
         && !ask_to_confirm(
-            "Do you know the organizer, and want this seat? Type yes to continue:",
+            "Is this invitation from you or someone you know, and do you want this seat? Type yes to continue:",
             "yes",
         )
     {

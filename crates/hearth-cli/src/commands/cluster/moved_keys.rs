@@ -79,7 +79,8 @@ impl Choice {
         let keys = KeysToRemove { folder: folder.display().to_string(), validators: self.indexed };
         output::stderr_line(removal_text(opened, Some(&keys)));
         output::stderr_line(
-            "4. Stop it, and keep it stopped until this command has read its signing history.",
+            "4. Stop it, and leave it stopped. If it runs other validators, you can start it again for those \
+             after this command has finished.",
         );
         if self.validators.is_empty() {
             output::stderr_line(
@@ -182,7 +183,9 @@ pub(crate) fn removal_text(validators: &[ValidatorPubkey], keys: Option<&KeysToR
     }
     lines.extend(keys.map(|keys| format!("  keystores from {}", plain(&keys.folder))));
     lines.push(
-        "\n1. Keep a copy of the keystores somewhere that no client reads.\n\
+        "\n1. Keep a copy of the keystores somewhere that no client reads.\n   \
+         Don't delete the client's signing history (its slashing protection database, such as \
+         slashing_protection.sqlite), because Hearth needs it next.\n\
          2. Delete these validators in the client itself, because it may have its own copy of the keys.\n   \
          Also delete its key cache: validator_key_cache*.json (Lighthouse, Grandine) or \
          local_keystores.cache (Lodestar).\n\

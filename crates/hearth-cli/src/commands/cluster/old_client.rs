@@ -17,7 +17,7 @@ use crate::output::plain;
 use crate::prompt::answer;
 
 /// The warning for an organizer who is splitting keys, and whose key ceremony may have started.
-pub(crate) const NEVER_AGAIN: &str = "If the key ceremony fails here, your friends may still end up with a working cluster. Check with each \
+pub(crate) const NEVER_AGAIN: &str = "If the key ceremony fails here, the other nodes may still end up with a working cluster. Check each \
      of them before you put the keys back in the old client, or the validator could be slashed.";
 
 /// What the user has to type to continue without the old signing history.
@@ -33,7 +33,8 @@ pub(crate) fn confirm_removal(forming: &Forming) -> anyhow::Result<KeysRemoved> 
     ensure!(std::io::stdin().is_terminal(), NOT_STARTED);
     output::stderr_line(removal_text(&forming.plan.split, forming.keys_to_remove.as_ref()));
     output::stderr_line(format!(
-        "4. Stop it, and keep it stopped until the key ceremony has started.\n\n{NEVER_AGAIN}\n"
+        "4. Stop it, and leave it stopped. If it runs other validators, you can start it again for those \
+         after the key ceremony.\n\n{NEVER_AGAIN}\n"
     ));
     let folder = forming.keys_to_remove.as_ref().map(|keys| Path::new(&keys.folder));
     ensure!(confirms_removal(folder, &forming.plan.split), NOT_STARTED);
@@ -90,7 +91,7 @@ fn with_history(typed: &str, found: Option<&FoundHistory>) -> Option<BeginCeremo
 /// What to tell the operators after a split has finished. Only the organizer has a `history`.
 pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<Block> {
     let mut lines = vec![
-        "\nEach of you now has a key share. The organizer's keystore still contains the full key.".to_owned(),
+        "\nEach operator now has a key share. The organizer's keystore still contains the full key.".to_owned(),
         "Keep your node running. The cluster will start signing after two epochs without an attestation, in \
          about 20 minutes."
             .to_owned(),

@@ -263,7 +263,7 @@ fn unreachable_organizer(forming: &Forming) -> String {
     if let Some(port) = reach::port_to_forward(forming) {
         lines.push(port);
         lines.push(
-            "  If you know an address where your friends can reach your node, you can start over with \
+            "  If you know an address where the other operators can reach your node, you can start over with \
              --address HOST:PORT. Cancel first: hearth cluster cancel"
                 .to_owned(),
         );
