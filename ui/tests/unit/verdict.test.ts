@@ -238,7 +238,7 @@ test.each([
   for (const act of acts) ACTS[act](world, START_MS);
   const all = { ...known(world), ownSeatsOf: () => [1, 2] };
   const { first } = verdictOn(all.view, tasksIn(all), null);
-  expect(first?.more).toContain("Check that Maya is on, connected and running Hearth.");
+  expect(first?.more).toContain("Check that Maya is on and connected.");
   const messages = first?.actions.flatMap((action) => ("copy" in action ? action.copy : [])) ?? [];
   expect(messages).toEqual(hasMessage ? [expect.stringMatching(/^Hi Tomás,/)] : []);
 });
