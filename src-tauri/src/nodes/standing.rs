@@ -173,6 +173,10 @@ fn is_under_way(setup: &SetupView) -> bool {
 }
 
 fn waits_for_owner(setup: &SetupView) -> bool {
+    // After a split, the first duty can come before the backup.
+    if step_is(setup, SetupStepKind::Backup, SetupStepState::Open) {
+        return true;
+    }
     is_under_way(setup) && setup.next.is_some_and(|next| step_is(setup, next, SetupStepState::Open))
 }
 
@@ -183,7 +187,7 @@ fn step_is(setup: &SetupView, kind: SetupStepKind, state: SetupStepState) -> boo
 #[cfg(test)]
 pub(crate) mod tests {
     use hearth_api::setup::SetupStep;
-    use hearth_api::setup::SetupStepKind::{Deposit, FirstDuty, Plan, Words};
+    use hearth_api::setup::SetupStepKind::{Backup, Deposit, FirstDuty, Plan, Words};
     use hearth_api::setup::SetupStepState::{Later, Open, Running, Waiting};
     use hearth_remote::Problem;
     use serde_json::json;
@@ -241,6 +245,17 @@ pub(crate) mod tests {
             ..SetupView::default()
         });
         node
+    }
+
+    #[test]
+    fn signing_node_without_a_backup_waits_for_the_owner() {
+        for (backup, is_waiting) in [(Open, true), (SetupStepState::Done, false)] {
+            let mut node = at_step(Backup, backup);
+            let setup = Arc::make_mut(node.view.as_mut().unwrap()).node.setup.as_mut().unwrap();
+            setup.guided = false;
+            setup.steps.retain(|step| step.kind == Backup);
+            assert_eq!(node.standing(0).is_waiting, is_waiting, "{backup:?}");
+        }
     }
 
     #[test]
