@@ -109,10 +109,9 @@ async fn set_service(
     launcher: &Launcher,
     is_held: bool,
 ) -> Result<(), UiError> {
-    let stays_off = must_stay_off(launcher, is_held).await;
     if on {
         // Turning the service on counts as the owner's start, which overrides any stop reason.
-        if stays_off {
+        if must_stay_off(launcher, is_held).await {
             return Err(UiError {
                 message: text!("alwaysOn.movedKeys.message"),
                 remedy: text!("alwaysOn.movedKeys.remedy"),
@@ -137,7 +136,7 @@ async fn set_service(
     if !output.status.success() {
         // The command may have stopped the app's node before it failed. If no node is running right
         // now, start one again.
-        start_node_once_free(launcher, 0, stays_off).await?;
+        start_node_once_free(launcher, 0, is_held).await?;
         return Err(failed(&errors.trim()));
     }
 
@@ -145,7 +144,7 @@ async fn set_service(
         return Ok(());
     }
     // Without the service, it's the app's job again to run the node.
-    start_node_once_free(launcher, SERVICE_STOP_TIMEOUT_S, stays_off).await
+    start_node_once_free(launcher, SERVICE_STOP_TIMEOUT_S, is_held).await
 }
 
 /// Moves the node's secrets out of the system's keychain, which is closed until the user signs in.
@@ -160,14 +159,14 @@ async fn prepare_secrets_for_boot(launcher: &Launcher) -> Result<(), UiError> {
 }
 
 /// Waits up to `seconds` for the running node to exit, and then starts the node from the app. Does
-/// nothing if a node is still running after that time, if the owner has stopped the node, or if it
-/// [must stay off](must_stay_off).
+/// nothing if a node is still running after that time, if the owner has stopped the node, or if the
+/// app holds it.
 async fn start_node_once_free(
     launcher: &Launcher,
     seconds: u32,
-    stays_off: bool,
+    is_held: bool,
 ) -> Result<(), UiError> {
-    if stays_off {
+    if is_held {
         return Ok(());
     }
     for waited in 0..=seconds {
