@@ -94,6 +94,11 @@ describe("a staker with computers of their own", () => {
 
       await press(page, "Add a computer to seat 4");
       expect(await dialog.locator("textarea").inputValue()).toMatch(/'http:\/\/localhost:5052' .*seat4/);
+      await url.fill("https://provider.example/api-key");
+      await page.keyboard.press("Escape");
+
+      await press(page, "Add a computer to seat 3");
+      expect(await url.inputValue(), "it was meant for one computer").toBe("");
     }));
 
   test("gets a beacon node for an existing validator's seat, and comes straight back to it", () =>

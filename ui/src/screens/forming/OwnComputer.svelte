@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { Forming, FormingSeat, UiError } from "$api";
+  import { onDestroy } from "svelte";
 
   import type { AppShell, SeatCommand } from "../../backend/backend";
   import { asUiError } from "../../backend/errors";
@@ -47,6 +48,11 @@
   const beaconUrl = $derived(textIn(ownComputers.beaconUrl));
   const lacksBeacon = $derived(needsBeacon && beaconUrl === null);
   const statusId = $props.id();
+
+  // Only a URL on the computer itself suits the next seat too. Another could share an API key or a point of failure.
+  onDestroy(() => {
+    if (!/^http:\/\/(localhost|127\.0\.0\.1):\d+\/?$/.test(beaconUrl ?? "")) ownComputers.beaconUrl = "";
+  });
 
   let built = $state.raw<SeatCommand | null>(null);
   let error = $state.raw<UiError | null>(null);
