@@ -147,6 +147,14 @@ describe("a staker with computers of their own", () => {
       expect(await page.innerText("main")).not.toContain("Ask the others");
     }));
 
+  test("isn't told to message an offline computer", () =>
+    within({ scenario: "own:dark", at: "/alerts" }, async ({ page }) => {
+      await page.getByText("Check that Maya is on and connected.").waitFor();
+      if ((await page.locator("article ol").count()) === 0) await page.getByText("What to do", { exact: true }).click();
+      await page.getByRole("checkbox", { name: "Check that Maya is on and connected." }).waitFor();
+      expect(await page.innerText("main")).not.toMatch(/Message Maya|Hi Maya|Copy message|Ask the other/);
+    }));
+
   test("sees no friend in the ring before choosing who takes the seats", () =>
     within({ scenario: "empty", at: "/existing" }, async ({ page }) => {
       expect(await page.innerText("[data-seat='2'] .name")).toBe("Seat 2");

@@ -253,6 +253,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "own-join", at: "/join/1/friends", scenario: "own:empty" },
   { name: "own-join-split", at: "/join/1/split", scenario: "own:empty" },
   { name: "own-dark", at: "/", scenario: "own:dark" },
+  { name: "own-alerts", at: "/alerts", scenario: "own:not-signing", answer: "article h3" },
   { name: "own-words", at: "/forming", scenario: "own:agreeing", answer: "ol[aria-label^=Words]" },
   { name: "own-words-split", at: "/forming", scenario: "own:agreeing-split", answer: "ol[aria-label^=Words]" },
   { name: "forming-unreachable", at: "/forming", scenario: "unreachable" },

@@ -61,9 +61,11 @@
   /** Whether a visible step already offers a message to copy, so that `note` would repeat it. */
   const stepsOfferMessage = $derived(open && alert.steps.some(({ then }) => then?.kind === "copy"));
 
-  /** The sentence that says what to do. It's left out if the steps already cover it. */
+  /** Whether a visible step already says this, so that the card shouldn't repeat it. */
+  const isStep = (sentence: string | null): boolean => open && alert.steps.some(({ say }) => say === sentence);
+
+  /** The sentence that says what to do. */
   const advice = $derived.by(() => {
-    if (open && alert.steps.some(({ say }) => say === alert.action)) return null;
     if (alert.action !== null) return alert.action;
     if (note !== null) return note.text === null ? null : count("alert.ask", note.operators, { names: note.names });
     return alert.steps.length === 0 ? t("alert.nothingToDo") : null;
@@ -129,8 +131,8 @@
     </div>
     <h3>{title}</h3>
     <p>{alert.text}</p>
-    {#if note?.check}<p class="act">{note.check}</p>{/if}
-    {#if advice !== null}<p class="act">{advice}</p>{/if}
+    {#if note?.check && !isStep(note.check)}<p class="act">{note.check}</p>{/if}
+    {#if advice !== null && !isStep(advice)}<p class="act">{advice}</p>{/if}
     {#if offersExit}<ForcedExit cluster={alert.cluster} />{/if}
     {#if alert.steps.length > 0}
       <Disclosure title={t("runbook.title")} bind:open>

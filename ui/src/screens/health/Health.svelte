@@ -9,6 +9,7 @@
   import { alertId, alertTitle, isOpen } from "../../model/alerts";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { stepsFor } from "../../model/own-steps";
   import { alertNote } from "../../model/share";
   import { alertKindWord } from "../../model/words";
   import AlertCard from "./AlertCard.svelte";
@@ -70,6 +71,12 @@
       cause === null && resolved_ms !== null && node.nowMs - resolved_ms < DAY_MS;
     return past.find(isBeingTyped) ?? past.slice(0, 1).find(isRecentAndUnanswered) ?? null;
   });
+
+  function withOwnSteps(alert: Alert): Alert {
+    const cluster = clusters.find(({ id }) => id === alert.cluster);
+    if (cluster === undefined) return alert;
+    return { ...alert, steps: stepsFor(alert, cluster, node.nowMs, app.ownComputers.seats.inCluster(cluster)) };
+  }
 </script>
 
 <Head title={t("nav.health")} sentence={current.some(isOpen) ? undefined : app.verdict(cluster).sentence} />
@@ -87,7 +94,7 @@
         {#each current as alert (alertId(alert))}
           <li>
             <AlertCard
-              {alert}
+              alert={withOwnSteps(alert)}
               title={alertTitle(alert, clusters)}
               note={node.stale
                 ? null
