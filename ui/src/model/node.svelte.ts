@@ -3,7 +3,7 @@ import type { ClusterView, FailedCluster, Health, NodeView } from "$api";
 import type { Backend } from "../backend/backend";
 import type { Clock } from "../lib/clock";
 import { applyEvent, isMinorChange, isStale, noConnection, shownHealth, type Connection } from "./connection";
-import { restartSentence } from "./restart";
+import { hasNoSpare, restartSentence } from "./restart";
 import { defaultCluster } from "./features";
 
 /** How long to wait for the node's first response before showing that it isn't responding. */
@@ -47,7 +47,7 @@ export class NodeModel {
   readonly health: Health = $derived(shownHealth(this.#connection.view?.health ?? null, this.stale));
   /** A sentence about the next good time to restart. `null` if none is known, or if signing has stopped (`dark`). */
   readonly restart = $derived(
-    this.stale || this.view === null || this.view.health.flame === "dark"
+    this.stale || this.view === null || this.view.health.flame === "dark" || hasNoSpare(this.view.clusters)
       ? null
       : restartSentence(this.view.node, this.#nowMs),
   );

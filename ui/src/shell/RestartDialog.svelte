@@ -12,15 +12,22 @@
   import { useApp } from "../model/app.svelte";
   import { has } from "../model/features";
   import { Query } from "../model/query.svelte";
+  import { hasNoSpare } from "../model/restart";
   import Away from "./Away.svelte";
 
   const app = useApp();
   const restart = new Query(app.backend, "restart");
+  let isRestarting = $state(false);
   // This only fetches the current state, and doesn't restart anything.
   choose("show");
   const reply = $derived(restart.latest);
+  /** Without an operator to spare, the effect of a restart replaces the node's advice on when to restart. */
+  const leadsWithEffect = $derived(
+    reply?.waiting === false && reply.consequence !== "" && !isRestarting && hasNoSpare(app.node.view?.clusters ?? []),
+  );
 
   function choose(choice: RestartChoice): void {
+    isRestarting = choice === "now";
     void restart.ask({ choice });
   }
   function close(): void {
@@ -38,7 +45,8 @@
     {#if reply === null}
       {#if restart.error === null}<Skeleton />{/if}
     {:else}
-      <p role="status" class="lead">{reply.sentence}</p>
+      {@const effect = `${t("restart.effect")} ${reply.consequence}`}
+      <p id="restart-lead" role="status" class="lead">{leadsWithEffect ? effect : reply.sentence}</p>
       <p>{t("restart.inTurn")}</p>
       <div class="buttons">
         {#if reply.waiting}
@@ -63,7 +71,7 @@
         {/if}
         <Button
           disabled={restart.busy}
-          describedby="restart-effect"
+          describedby={leadsWithEffect ? "restart-lead" : "restart-effect"}
           onclick={() => {
             choose("now");
           }}
@@ -71,7 +79,7 @@
           {t("restart.now")}
         </Button>
       </div>
-      <p id="restart-effect" class="small muted">{t("restart.effect")} {reply.consequence}</p>
+      {#if !leadsWithEffect}<p id="restart-effect" class="small muted">{effect}</p>{/if}
     {/if}
     {#if app.node.view?.clusters.some((cluster) => has(cluster, "absences"))}<Away />{/if}
     <p><Button kind="quiet" onclick={() => (app.dialog = "stop")}>{t("stop.open")}</Button></p>

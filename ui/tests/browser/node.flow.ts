@@ -68,3 +68,12 @@ describe("the owner of a node", () => {
       await window.page.getByText("operator 1", { exact: true }).waitFor();
     }));
 });
+
+describe("a restart with no operator to spare", () => {
+  test("gets a warning instead of advice on a good time", () =>
+    within({ scenario: "dark", at: "/settings/node" }, async ({ page }) => {
+      await page.getByRole("button", { name: "Restart…" }).click();
+      await page.getByRole("dialog").getByRole("status").getByText("can't sign until this node is back").waitFor();
+      expect(await page.innerText("body")).not.toContain("good time to restart");
+    }));
+});

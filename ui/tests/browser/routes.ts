@@ -91,6 +91,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "health-steps", at: "/alerts", scenario: "not-signing", answer: "article h3" },
   { name: "stop", at: "/settings/node", click: "text=Stop node…" },
   { name: "palette", at: "/", click: "[aria-label^=Commands]" },
+  { name: "restart-no-spare", at: "/settings/node", scenario: "dark", click: "text=Restart…" },
   { name: "settings", at: "/settings/general", answer: "fieldset" },
   { name: "settings-node", at: "/settings/node", answer: "[role=status]" },
   { name: "settings-beacons", at: "/settings/node/beacons", answer: ":text-is('primary')" },
