@@ -347,6 +347,8 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "nodes-place", at: "/start", scenario: "nodes:new" },
   { name: "nodes-restore", at: "/bring-back", scenario: "nodes:empty" },
   { name: "server-settings", at: "/server", scenario: "server:calm" },
+  { name: "server-others", at: "/", scenario: "server:cut-off-one", answer: "text=Your other nodes" },
+  { name: "server-others-details", at: "/server", scenario: "server:cut-off-one", answer: "text=Your other nodes" },
   { name: "server-install", at: "/server", scenario: "connect-install" },
   { name: "server-service", at: "/server", scenario: "connect-service" },
   { name: "server-ready", at: "/server", scenario: "connect-ready" },

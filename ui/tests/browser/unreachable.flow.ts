@@ -31,4 +31,15 @@ describe("an owner whose server becomes unreachable", () => {
       await verdict.waitFor();
       expect(await warning.count()).toBe(0);
     }));
+
+  test("is pointed to the other nodes that respond", () =>
+    within({ scenario: "server:cut-off-one" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("region", { name: "Status", exact: true }).waitFor();
+      await window.advance(6_000);
+      await page.getByText("Your other nodes may show").waitFor();
+      expect(await page.getByRole("button", { name: /^Switch to/ }).allInnerTexts()).toEqual(["sam@cellar"]);
+      await press(page, "Switch to sam@cellar");
+      await page.getByRole("banner").getByRole("link", { name: "sam@cellar" }).waitFor();
+    }));
 });

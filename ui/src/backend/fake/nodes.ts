@@ -13,10 +13,15 @@ export const OWN_SERVERS: Record<string, Standing> = {
   "sam@office": { state: "unreachable", is_empty: false, is_waiting: false },
 };
 
+/** A server whose node is signing, for the scenario `cut-off-one`. */
+export const SIGNING_SERVER = "sam@cellar";
+
 /** The app's list of nodes. The scenario plays on whichever node is shown. */
 export function fakeNodes(world: World): NodesShell {
   const servers = [null, ...savedServers(world)];
   const standing = (server: string | null): Standing => {
+    if (server !== world.server && server === SIGNING_SERVER)
+      return { state: "degraded", is_empty: false, is_waiting: false };
     if (server !== world.server) return OWN_SERVERS[server ?? ""] ?? UNUSED;
     if (world.losesServer) return { state: "unreachable", is_empty: false, is_waiting: false };
     if (!world.connected || world.forming !== null) return { state: "setup", is_empty: false, is_waiting: true };

@@ -8,6 +8,7 @@ import { advanceClients, clientRelease, patchClient, runClients } from "./client
 import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
+import { SIGNING_SERVER } from "./nodes";
 import type { ConnectionStage } from "./server";
 import { FakeSharedStake, SHORTFALL, type SharedScene } from "./shared-stake";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
@@ -703,6 +704,10 @@ export const SCENARIOS = {
   },
   "cut-off": (world: World) => {
     world.losesServer = true;
+  },
+  "cut-off-one": (world: World) => {
+    world.losesServer = true;
+    world.savedServers = ["sam@office", SIGNING_SERVER];
   },
   gone: (world: World) => {
     world.connected = false;

@@ -4,6 +4,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { isStillInSetup } from "../../model/setup";
+  import OtherNodes from "./OtherNodes.svelte";
   import ServerMessage from "./ServerMessage.svelte";
 
   /** The status banner that appears above every screen while the app has no connection to the server. */
@@ -49,6 +50,7 @@
       </Button>
     </StatusBanner>
   </div>
+  {#if !isFirstLogin}<OtherNodes />{/if}
   {#if server.message !== ""}<ServerMessage text={server.message} />{/if}
 </div>
 

@@ -10,6 +10,7 @@
   import Command from "./Command.svelte";
   import Connect from "./Connect.svelte";
   import LinkState from "./LinkState.svelte";
+  import OtherNodes from "./OtherNodes.svelte";
   import ServiceStep from "./ServiceStep.svelte";
 
   /**
@@ -45,6 +46,7 @@
           <ServiceStep />
         {:else if node.hasClusters && !isStillInSetup(node.view)}
           <p>{t("server.othersSign")}</p>
+          <OtherNodes />
         {/if}
         <p>{t("server.alerts")} <a href={href({ name: "settings", tab: "alerts" })}>{t("server.setUpAlerts")}</a></p>
       </div>
