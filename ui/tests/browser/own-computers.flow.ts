@@ -131,6 +131,12 @@ describe("a staker with computers of their own", () => {
       expect(await page.innerText("nav ol")).toMatch(/Back up\s+\d+\s+First duty/);
     }));
 
+  test("sees no deposit in the key ceremony of a split", () =>
+    within({ scenario: "own:ceremony-split", at: "/forming" }, async ({ page }) => {
+      await page.getByText("Signing with the new key shares").waitFor();
+      expect(await page.innerText("main")).not.toMatch(/deposit/i);
+    }));
+
   test("isn't offered a server that already has a seat", () =>
     within({ scenario: "own:inviting", at: "/forming" }, async ({ page }) => {
       await press(page, "Add a computer to seat 3");

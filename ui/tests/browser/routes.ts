@@ -263,6 +263,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "forming-lobby", at: "/forming", scenario: "gathering" },
   { name: "forming-unfit", at: "/forming", scenario: "unfit-seat" },
   { name: "forming-ceremony", at: "/forming", scenario: "ceremony" },
+  { name: "forming-ceremony-split", at: "/forming", scenario: "ceremony-split" },
   { name: "forming-failed", at: "/forming", scenario: "ceremony-failed" },
   { name: "forming-formed", at: "/forming", scenario: "formed" },
   { name: "forming-withdrawn", at: "/forming", scenario: "withdrawn" },

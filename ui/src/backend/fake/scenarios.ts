@@ -316,6 +316,9 @@ export const SCENARIOS = {
   ceremony: (world: World) => {
     forms(world, { organizer: false, stage: "ceremony", held: true, step: 3 });
   },
+  "ceremony-split": (world: World) => {
+    forms(world, { organizer: true, stage: "ceremony", held: true, step: 2, splits: true });
+  },
   "ceremony-failed": (world: World) => {
     const problem = "operator 3 aborted the ceremony: operator 4 didn't respond for 60 s at step 1";
     forms(world, { organizer: false, stage: "gathering", held: true, problem, silent: [4] });

@@ -126,6 +126,8 @@ export function checkWord(kind: SeatCheckKind): string {
 const CEREMONY_STEPS = [0, 1, 2, 3, 4, 5, 6] as const;
 
 /** Names a step of the key ceremony. Any step after the last one in `CEREMONY_STEPS` is shown as step 7, "Done". */
-export function stepWord(step: number): string {
+export function stepWord(step: number, isSplit: boolean): string {
+  // A split validator already has its deposit, and must never get another.
+  if (isSplit && step === 2) return t("ceremony.step.2.split");
   return t(`ceremony.step.${CEREMONY_STEPS[step] ?? 7}`);
 }
