@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 
+import { findings } from "./axe";
 import { foldFaults } from "./fold";
 import { ADDRESS, CLIENTS, isAt, nameCluster, press, runHere, skipComputer } from "./setup";
 import { eventually, within } from "./window";
@@ -178,5 +179,21 @@ describe("a staker with computers of their own", () => {
       expect(await page.innerText("main")).toMatch(
         /Fee recipient[^]*Withdrawal address[^]*regular account[^]*Validator key/,
       );
+    }));
+
+  test("can switch to the computer in seat 1 to add the others", () =>
+    within({ scenario: "own:offline", at: "/forming" }, async (window) => {
+      const { page } = window;
+      const toFirst = page.getByRole("button", { name: "Switch to This computer" });
+      await page.locator("main").getByText("Add them from the one in seat 1.").waitFor();
+      expect(await toFirst.count(), "it's already shown").toBe(0);
+      await press(page, "Switch to sam@attic");
+      await page.getByRole("banner").getByRole("link", { name: "sam@attic" }).waitFor();
+      await page.evaluate(() => (location.hash = "#/forming"));
+      await toFirst.waitFor();
+      expect(await foldFaults(window, undefined)).toEqual([]);
+      expect(await findings(window)).toEqual([]);
+      await toFirst.click();
+      await page.getByRole("banner").getByRole("link", { name: "sam@attic" }).waitFor({ state: "detached" });
     }));
 });

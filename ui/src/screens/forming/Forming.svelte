@@ -70,6 +70,13 @@
   /** An invited operator only learns who has the seats once the organizer's node has responded. */
   const knowsSeats = $derived(forming?.seats.some((seat) => seat.taken) ?? false);
 
+  /** The user's node in seat 1, while the heading says to add the other computers from there. */
+  const firstNode = $derived.by(() => {
+    if (forming?.stage !== "inviting" || forming.me === 1 || ownComputers.company !== "own") return undefined;
+    if (forming.seats.every(({ taken }) => taken)) return undefined;
+    return app.nodes.on(ownComputers.seats.nodeIn(forming.plan, 1));
+  });
+
   const stage = $derived(forming?.stage);
   const title = $derived.by(() => {
     if (stage === "agreeing") return ownComputers.t("confirmWords.title");
@@ -154,6 +161,11 @@
         title={ownComputers.t("committee.ask.invite")}
         sentence={ownComputers.t("invite.sentence", { name: forming.plan.name })}
       />
+    {/if}
+    <!-- A node that's waiting already has a button below. -->
+    {#if firstNode !== undefined && !firstNode.isShown && !firstNode.isWaiting}
+      {@const { id, name } = firstNode}
+      <div><Button small onclick={() => void app.nodes.show(id)}>{t("ownSeat.switchTo", { name })}</Button></div>
     {/if}
     {#if ownComputers.count > 1 && forming.stage !== "agreeing" && forming.stage !== "formed"}<WaitingNodes />{/if}
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}
