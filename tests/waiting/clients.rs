@@ -15,6 +15,7 @@ use std::path::Path;
 
 use hearth_api::beacons::BeaconState;
 use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_api::duty::Mark;
 use hearth_api::view::NodeView;
 use hearth_clients::Fork;
 use hearth_testkit::network::works;
@@ -493,6 +494,16 @@ fn version_that_exits_reaches_one_of_four_operators() {
             ready(&mut window).await;
             windows.push(window);
         }
+        // A node that isn't signing yet has no duty to miss, and so doesn't wait for its turn.
+        let signs = |view: &NodeView| {
+            view.clusters.iter().any(|cluster| {
+                cluster.refuses.is_none() && cluster.strip.iter().any(|it| it.mark == Mark::Done)
+            })
+        };
+        for window in &mut windows {
+            wait_for_view(window, "a node that signs", signs).await;
+        }
+
         release(&mut computer, true);
         assert_eq!(computer.catalogue.clients[0].version, Some(Version::new(1, 1, 0)));
         (1..=4).for_each(|operator| drop(computer.succeeds(operator, "clients update")));
