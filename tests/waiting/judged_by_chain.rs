@@ -120,7 +120,7 @@ async fn reorg_and_requests_of_the_withdrawal_address_are_shown() {
     for number in 1..=4 {
         assert!(
             !cluster.log(number).contains("not imported"),
-            "a repeated block is refused: {}",
+            "{LATE} a repeated block is refused, or one missed its deadline: {}",
             cluster.log(number)
         );
     }
