@@ -80,6 +80,14 @@ VIAddVersionKey "LegalCopyright" "MIT OR Apache-2.0"
   Delete "$INSTDIR\${NAME}.old"
 !macroend
 
+; Removes one folder of the manual, and leaves any file that the installer didn't put there.
+!macro RemovePages FOLDER
+  Delete "$INSTDIR\${FOLDER}\*.html"
+  Delete "$INSTDIR\${FOLDER}\*.png"
+  Delete "$INSTDIR\${FOLDER}\*.svg"
+  RMDir "$INSTDIR\${FOLDER}"
+!macroend
+
 Section
   ; $1: whether the app or its node was running.
   StrCpy $1 0
@@ -196,7 +204,12 @@ Section "Uninstall"
   Delete "$INSTDIR\LICENSE-*"
   Delete "$INSTDIR\THIRD-PARTY-NOTICES.txt"
   Delete "$INSTDIR\CHANGELOG.md"
-  RMDir /r "$INSTDIR\manual"
+  !insertmacro RemovePages "manual\docs\adr"
+  !insertmacro RemovePages "manual\docs\internals"
+  !insertmacro RemovePages "manual\docs\protocol"
+  !insertmacro RemovePages "manual\docs\screens"
+  !insertmacro RemovePages "manual\docs"
+  !insertmacro RemovePages "manual"
   Delete "$INSTDIR\uninstall.exe"
   ; Only if it is empty. Earlier versions kept the key of the sealed files here.
   SetOutPath "$TEMP"

@@ -61,12 +61,13 @@ fn render(path: &Path, markdown: &str) -> Page {
         match &mut event {
             Event::Start(Tag::Link { dest_url, .. }) if is_other_file(dest_url) => {
                 let (file, anchor) = dest_url.split_once('#').unwrap_or((dest_url, ""));
-                // Source files and folders aren't in a package, so only the link's text stays.
-                let Some(name) = file.strip_suffix(".md") else {
+                let target = resolve(folder, file);
+                // The source code and its notes aren't in a package, so only the link's text stays.
+                let (Some(name), true) = (file.strip_suffix(".md"), is_in_manual(&target)) else {
                     is_link_dropped = true;
                     continue;
                 };
-                linked.push(resolve(folder, file));
+                linked.push(target);
                 *dest_url = format!("{name}.html#{anchor}").trim_end_matches('#').to_owned().into();
             }
             Event::End(TagEnd::Link) if is_link_dropped => {
@@ -97,6 +98,10 @@ fn render(path: &Path, markdown: &str) -> Page {
 /// Whether a link leads to another file of the repository, rather than the web or its own page.
 fn is_other_file(url: &str) -> bool {
     !url.starts_with('#') && !url.contains(':')
+}
+
+fn is_in_manual(path: &Path) -> bool {
+    path.starts_with("docs") || path.components().count() == 1
 }
 
 /// Joins a relative link to the folder of its page, without `..` in the result.
@@ -153,7 +158,7 @@ mod tests {
 
     #[test]
     fn links_lead_to_pages_and_source_files_become_text() {
-        let markdown = "[a](../install.md#linux) [b](../../SECURITY.md) [c](../../Cargo.toml) \
+        let markdown = "[a](../install.md#linux) [b](../../SECURITY.md) [c](../../ui/README.md) \
                         [d](#top) [e](https://example.org/a.md)";
         let page = render(Path::new("docs/internals/files.md"), markdown);
 
@@ -197,6 +202,20 @@ mod tests {
         }
         assert!(checked > 500, "only {checked} links were found");
         assert!(dead.is_empty(), "{dead:#?}");
+    }
+
+    #[test]
+    fn windows_uninstaller_names_each_folder_of_the_manual() {
+        let out = tempfile::tempdir().unwrap();
+        write(&root(), &out.path().join("manual")).unwrap();
+
+        let script = fs::read_to_string(root().join("installers/windows/hearth.nsi")).unwrap();
+        let entries = WalkDir::new(out.path()).min_depth(1).into_iter().map(Result::unwrap);
+        for folder in entries.filter(|entry| entry.file_type().is_dir()) {
+            let name = folder.path().strip_prefix(out.path()).unwrap().display().to_string();
+            let line = format!("!insertmacro RemovePages \"{}\"", name.replace('/', "\\"));
+            assert!(script.contains(&line), "{line}");
+        }
     }
 
     fn leads_somewhere(page: &Path, link: &str) -> bool {
