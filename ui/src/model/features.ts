@@ -1,9 +1,10 @@
 // Decides which features and pages a cluster has. This depends on its kind: an Obol cluster and an SSV committee
 // support different things. A committee is `for_customers` if none of its validators belong to the user.
 
-import type { ClusterView, Feature } from "$api";
+import type { ClusterView, Feature, NodeView } from "$api";
 
 import type { Route } from "../lib/router";
+import { accountPageOf } from "./paid-fees";
 
 /** Whether the node supports a feature for this cluster. */
 export function has(
@@ -57,4 +58,9 @@ export function hasPage(cluster: Parameters<typeof has>[0], page: Route["name"])
 
   const feature = REQUIRED_FEATURE[page];
   return feature === undefined || has(cluster, feature);
+}
+
+/** Whether to link to a page for this cluster: it has the page, or an account's page replaces it. */
+export function offersPage(view: NodeView | null, cluster: ClusterView, page: Route["name"]): boolean {
+  return hasPage(cluster, page) || accountPageOf(view, cluster.id, page) !== null;
 }

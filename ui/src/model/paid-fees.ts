@@ -25,6 +25,12 @@ export function feesOfAccount(view: NodeView | null, account: string | null): Pa
   return view?.node.paid_fees?.filter((fees) => fees.account.toLowerCase() === account?.toLowerCase()) ?? [];
 }
 
+/** Returns the committee that an account pays for, or `null` unless that's the account's only balance. */
+export function onlyCommitteeOf(view: NodeView | null, account: string): string | null {
+  const [first, ...others] = feesOfAccount(view, account);
+  return others.length === 0 ? (first?.cluster ?? null) : null;
+}
+
 /** Returns the account page to show in place of this committee's page `name`, or `null` if there is none. */
 export function accountPageOf(
   view: NodeView | null,

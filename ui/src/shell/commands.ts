@@ -3,8 +3,7 @@
 import { t } from "../lib/messages";
 import { dutiesOf, href, type Route } from "../lib/router";
 import type { App } from "../model/app.svelte";
-import { hasPage } from "../model/features";
-import { accountPageOf } from "../model/paid-fees";
+import { offersPage } from "../model/features";
 import { statusForChat } from "../model/share";
 import { keywordsOf, SETTINGS_CARDS } from "./keywords";
 import { clusterOf, sections } from "./places";
@@ -33,7 +32,7 @@ export function commands(app: App): PaletteCommand[] {
 
   const chosen = node.chosen(cluster);
   const isAvailable = ({ route }: { route: Route }): boolean =>
-    chosen === null || hasPage(chosen, route.name) || accountPageOf(node.view, chosen.id, route.name) !== null;
+    chosen === null || offersPage(node.view, chosen, route.name);
   const linkIfAvailable = (label: string, route: Route): PaletteCommand[] =>
     isAvailable({ route }) ? [link(route.name, label, route)] : [];
 
