@@ -12,8 +12,11 @@ import type { PageStorage } from "./storage";
 /** Who takes a seat. "own" is one of the user's other computers. */
 export type SeatTaker = SeatKind | "own";
 
-/** The default draft of who takes each seat, before the user has chosen anything. */
-export const USUAL_SEATS = { kinds: "me,friend,friend,friend" };
+/** Everyone who can take a seat. */
+export const ALL_TAKERS: readonly SeatTaker[] = ["me", "friend", "own", "professional", "charon"];
+
+/** Who takes each seat before the user has chosen anything. */
+const DEFAULT_TAKERS: readonly SeatTaker[] = ["me", "friend", "friend", "friend"];
 
 type Plan = Pick<ClusterPlan, "name" | "network" | "operators" | "withdrawal_address">;
 
@@ -139,6 +142,12 @@ function parseMarked(text: string | null): Marked[] {
   }
 }
 
+/** Parses the seats of a stored draft. A draft's fields are strings, so the seats are separated by commas there. */
+export function parseTakers(stored: string | null): readonly SeatTaker[] {
+  if (stored === null) return DEFAULT_TAKERS;
+  return stored.split(",").map((name) => ALL_TAKERS.find((taker) => taker === name) ?? "friend");
+}
+
 /** The user's own computers in the plan, invitation or cluster that's on the screen. */
 export class OwnComputers {
   readonly seats: OwnSeats;
@@ -148,26 +157,26 @@ export class OwnComputers {
   beaconUrl = $state("");
   readonly #app: App;
   /** The latest choice since the page loaded. Until there is one, the stored draft applies. */
-  #kinds = $state<string | null>(null);
+  #takers = $state.raw<readonly SeatTaker[] | null>(null);
 
   constructor(app: App, node: NodeName) {
     this.#app = app;
     this.seats = new OwnSeats(app.commonStorage, node);
   }
 
-  /** Who takes each seat of the draft plan, separated by commas. */
-  get kinds(): string {
-    return this.#kinds ?? readDraft(this.#app, "seats", USUAL_SEATS).kinds;
+  /** Who takes each seat of the draft plan. */
+  get takers(): readonly SeatTaker[] {
+    return this.#takers ?? parseTakers(readDraft(this.#app, "seats", { kinds: null as string | null }).kinds);
   }
 
-  set kinds(kinds: string) {
-    this.#kinds = kinds;
-    amendDraft(this.#app, "seats", { kinds });
+  set takers(takers: readonly SeatTaker[]) {
+    this.#takers = takers;
+    amendDraft(this.#app, "seats", { kinds: takers.join() });
   }
 
   /** The numbers of the seats in the draft plan that are the user's other computers. */
   get planned(): number[] {
-    return this.kinds.split(",").flatMap((kind, position) => (kind === "own" && position > 0 ? position + 1 : []));
+    return this.takers.flatMap((taker, position) => (taker === "own" && position > 0 ? position + 1 : []));
   }
 
   /**
@@ -196,7 +205,7 @@ export class OwnComputers {
     const { route } = router;
     if (this.invite !== null) return { own: this.inInvite(this.invite).length, all: this.invite.plan.operators };
     if (DRAFTING_ROUTES.includes(route.name) && newCluster.unfinished === null) {
-      return { own: this.planned.length + 1, all: this.kinds.split(",").length };
+      return { own: this.planned.length + 1, all: this.takers.length };
     }
 
     const named = "cluster" in route ? route.cluster : null;

@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 
 import { PLAN } from "../../src/backend/fake/forming";
 import { mayBeOnNetwork } from "../../src/model/clients";
-import { OwnSeats } from "../../src/model/own-computers.svelte";
+import { OwnSeats, parseTakers } from "../../src/model/own-computers.svelte";
 import type { PageStorage } from "../../src/model/storage";
-import { OWN_OR_FRIEND, seatsIn, takersIn } from "../../src/screens/setup/seats";
+import { fitTakers, OWN_OR_FRIEND, seatsIn } from "../../src/screens/setup/seats";
 
 function storageWith(stored: string | null = null): PageStorage {
   let text = stored;
@@ -17,13 +17,22 @@ function cluster(id: string, name = PLAN.name): Pick<ClusterView, "id" | "name" 
 }
 
 test("the node sees an own computer as a friend", () => {
-  expect(seatsIn("me,own,friend,own")).toEqual(["me", "friend", "friend", "friend"]);
+  expect(seatsIn(["me", "own", "friend", "own"])).toEqual(["me", "friend", "friend", "friend"]);
+});
+
+test.each([
+  [null, ["me", "friend", "friend", "friend"]],
+  ["professional,own,charon", ["professional", "own", "charon"]],
+  ["me,stranger,own", ["me", "friend", "own"]],
+  ["", ["me", "friend", "friend", "friend"]],
+])("the stored draft %j opens with the seats %j", (stored, takers) => {
+  expect(fitTakers(parseTakers(stored))).toEqual(takers);
 });
 
 test("a larger cluster only gets more own computers if all seats were the user's", () => {
-  expect(takersIn("me,own,own", 4)).toEqual(["me", "own", "own", "own"]);
-  expect(takersIn("me,own,friend", 4)).toEqual(["me", "own", "friend", "friend"]);
-  expect(takersIn("professional,own,charon", 3, OWN_OR_FRIEND)).toEqual(["me", "own", "friend"]);
+  expect(fitTakers(["me", "own", "own"], 4)).toEqual(["me", "own", "own", "own"]);
+  expect(fitTakers(["me", "own", "friend"], 4)).toEqual(["me", "own", "friend", "friend"]);
+  expect(fitTakers(["professional", "own", "charon"], 3, OWN_OR_FRIEND)).toEqual(["me", "own", "friend"]);
 });
 
 test("own seats survive closing the app, and only apply to their plan and to those seats", () => {

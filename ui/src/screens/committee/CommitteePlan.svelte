@@ -6,24 +6,24 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { amendDraft, readDraft, takeDraft } from "../../model/draft.svelte";
+  import { amendDraft, takeDraft } from "../../model/draft.svelte";
   import Busy from "../forming/Busy.svelte";
   import { addressIn } from "../forming/plan";
   import Plan from "../forming/Plan.svelte";
   import { PlanInput } from "../forming/plan-input.svelte";
   import PlanField from "../forming/PlanField.svelte";
   import ValidatorFields from "../forming/ValidatorFields.svelte";
-  import { seatsIn, USUAL_SEATS } from "../setup/seats";
+  import { seatsIn } from "../setup/seats";
   import { SSV_NETWORKS } from "../ssv/choice";
 
   /**
    * The form for planning a cluster that includes professional SSV operators (a committee). The user has already chosen
-   * the kind of each seat on an earlier screen, which saved it in the "seats" draft.
+   * the kind of each seat on an earlier screen.
    */
 
   const app = useApp();
   const model = app.committee.open();
-  const seats = seatsIn(readDraft(app, "seats", USUAL_SEATS).kinds);
+  const seats = seatsIn(app.ownComputers.takers);
   const STAKE_ETH = 32;
 
   // Older versions saved this form in a separate draft, without a cluster name. Move that into the common "plan" draft,

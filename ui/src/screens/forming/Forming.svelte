@@ -12,7 +12,6 @@
   import { textIn } from "../../lib/input";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { readDraft } from "../../model/draft.svelte";
   import { hasGloas } from "../../model/forks";
   import { changeIn } from "../../model/key-shares";
   import Keystores from "../existing/Keystores.svelte";
@@ -30,6 +29,7 @@
   import PlanFacts from "./PlanFacts.svelte";
   import Reach from "./Reach.svelte";
   import FormingProblem from "./FormingProblem.svelte";
+  import { savedCharonSeats } from "./plan-drafts";
   import WaitingNodes from "./WaitingNodes.svelte";
   import { failedHere, guestsOf, isOrganizer, reachOf, stageSentence } from "./words";
 
@@ -48,7 +48,7 @@
   $effect(() => model.follow());
 
   /** The numbers of the seats that the plan form reserved for operators who run Charon, Obol's client. */
-  const charonSeats = readDraft(app, "lobby", { charon: "" }).charon.split(",").map(Number);
+  const charonSeats = savedCharonSeats(app);
   let isLeaveDialogOpen = $state(false);
 
   /** `undefined` until the node has replied, and `null` if no cluster is being set up. */

@@ -28,7 +28,7 @@
   /**
    * The seats reserved for Charon nodes. They're dropped on networks with the Gloas fork, which Charon doesn't support.
    */
-  const charonSeats = $derived(hasGloas(network, app.node.view) ? "" : input.draft.charon);
+  const charonSeats = $derived(hasGloas(network, app.node.view) ? [] : input.charonSeats);
   const lidoOnNetwork = $derived(LIDO.find((one) => one.network === network));
   const sources = $derived.by((): ("single" | "shared" | "safe" | "lido")[] => {
     if (input.isPractice) return ["single", "shared"];
@@ -44,7 +44,7 @@
    */
   const sharedStakeObstacle = $derived.by(() => {
     if (network === "mainnet") return t("shared.planning.mainnet");
-    return charonSeats === "" ? null : t("shared.planning.charon");
+    return charonSeats.length === 0 ? null : t("shared.planning.charon");
   });
 
   /** The members of a shared stake, or a message that says why the plan can't be submitted. */
@@ -59,7 +59,7 @@
     address: lido?.vault ?? addressIn(input.draft.withdrawal),
     compounding: input.draft.kind === "compounding",
     lido,
-    charon: charonSeats,
+    charonSeats,
     shared: source === "shared" ? sharedStake : undefined,
   });
 </script>
@@ -68,7 +68,7 @@
   {#snippet networkField()}
     {#if !input.isPractice}
       <NetworkChoice {network} followed={input.followed} onchange={(value) => (input.draft.chosen = value)} />
-      {#if charonSeats !== input.draft.charon}<Warnings warnings={[t("charon.noSeat", { network })]} />{/if}
+      {#if charonSeats.length < input.charonSeats.length}<Warnings warnings={[t("charon.noSeat", { network })]} />{/if}
     {/if}
   {/snippet}
 

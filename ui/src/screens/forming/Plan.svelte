@@ -14,18 +14,18 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { stakesIn } from "../../model/currency";
-  import { amendDraft } from "../../model/draft.svelte";
   import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
   import Back from "../setup/Back.svelte";
   import Footer from "../setup/Footer.svelte";
   import { screenAfter } from "../setup/path";
   import Question from "../setup/Question.svelte";
-  import { OWN_OR_FRIEND, takersIn } from "../setup/seats";
+  import { fitTakers, OWN_OR_FRIEND } from "../setup/seats";
   import Busy from "./Busy.svelte";
   import IpNotice from "./IpNotice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { needed, type PlanTerms } from "./plan";
+  import { saveCharonSeats } from "./plan-drafts";
   import type { PlanInput } from "./plan-input.svelte";
   import PlanField from "./PlanField.svelte";
   import Requirements from "./Requirements.svelte";
@@ -91,7 +91,7 @@
 
   // Show the planned seats in the ring next to the form.
   app.frame.preview(() =>
-    (terms.seats ?? takersIn(app.ownComputers.kinds, operators, OWN_OR_FRIEND)).map((kind) => ({
+    (terms.seats ?? fitTakers(app.ownComputers.takers, operators, OWN_OR_FRIEND)).map((kind) => ({
       kind,
       name: kind === "me" ? own.seat.nickname : "",
     })),
@@ -181,7 +181,7 @@
 
   /** Submits a plan without professional SSV operators, and returns whether the node accepted it. */
   async function planCluster(): Promise<boolean> {
-    const { compounding, charon = "" } = terms;
+    const { compounding, charonSeats = [] } = terms;
     const done = await model.act("plan_cluster", {
       name: draft.name.trim(),
       network,
@@ -196,8 +196,7 @@
       ...(typeof shared === "object" && { shared, withdrawal_address: "", fee_recipient: "" }),
       seat: own.seat,
     });
-    // The next screen reads from this draft which seats are meant for Charon nodes.
-    if (done) amendDraft(app, "lobby", { charon });
+    if (done) saveCharonSeats(app, charonSeats);
     if (done && model.forming) app.ownComputers.seats.mark(model.forming.plan, app.ownComputers.planned);
     return done;
   }

@@ -1,6 +1,7 @@
 import type { App } from "../../model/app.svelte";
 import { keepDraft } from "../../model/draft.svelte";
 import { OwnSeatInput } from "./own-seat.svelte";
+import { parseSeatNumbers } from "./plan-drafts";
 
 /** What the user has entered in the form for planning a cluster. All kinds of plans share one saved draft. */
 export class PlanInput {
@@ -15,7 +16,7 @@ export class PlanInput {
     chosen: null as string | null,
     /** The number of operators. */
     size: "4",
-    /** The numbers of the seats for operators who run Charon, separated by commas. */
+    /** The stored form of `charonSeats`. */
     charon: "",
     validators: "1",
     /** The type of the validators: "plain" or "compounding". */
@@ -46,6 +47,11 @@ export class PlanInput {
       () => ({ ...this.draft }),
       (kept) => (this.draft = kept),
     );
+  }
+
+  /** The numbers of the seats for operators who run Charon. */
+  get charonSeats(): number[] {
+    return parseSeatNumbers(this.draft.charon);
   }
 
   get isPractice(): boolean {

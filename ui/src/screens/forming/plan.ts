@@ -47,8 +47,8 @@ export type PlanTerms = {
   split?: string[];
   /** Whether the fee recipient has no default, because the validators may belong to a staking pool. */
   needsFeeRecipient?: boolean;
-  /** The numbers of the seats for operators who run Charon, separated by commas. */
-  charon?: string;
+  /** The numbers of the seats for operators who run Charon. */
+  charonSeats?: readonly number[];
 };
 
 /**

@@ -5,8 +5,8 @@
   import Segmented from "../../components/Segmented.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import type { SeatTaker } from "../../model/own-computers.svelte";
-  import { ALL_TAKERS, OWN_OR_FRIEND, SIZES, takersAt, takersIn } from "./seats";
+  import { ALL_TAKERS } from "../../model/own-computers.svelte";
+  import { fitTakers, OWN_OR_FRIEND, SIZES, takersAt } from "./seats";
 
   type Props = {
     /** Whether to offer only the user's own computers and friends, and no professionals. */
@@ -26,20 +26,18 @@
   const allowed = $derived(
     ownOrFriends ? OWN_OR_FRIEND : ALL_TAKERS.filter((taker) => offersCharon || taker !== "charon"),
   );
-  const seats = $derived(takersIn(ownComputers.kinds, size === undefined ? undefined : Number(size), allowed));
+  const seats = $derived(fitTakers(ownComputers.takers, size === undefined ? undefined : Number(size), allowed));
   app.frame.preview(() => seats.map((kind) => ({ kind })));
 
   // The draft may come from a form with another size or other choices. Which choices exist depends on the node.
   $effect(() => {
-    if (app.node.view !== null && ownComputers.kinds !== seats.join()) save(seats);
+    const { takers } = ownComputers;
+    const isSaved = takers.length === seats.length && takers.every((taker, position) => taker === seats[position]);
+    if (app.node.view !== null && !isSaved) ownComputers.takers = seats;
   });
 
-  function save(takers: readonly SeatTaker[]): void {
-    ownComputers.kinds = takers.join();
-  }
-
   function resize(chosen: string): void {
-    save(takersIn(ownComputers.kinds, Number(chosen), allowed));
+    ownComputers.takers = fitTakers(ownComputers.takers, Number(chosen), allowed);
     if (size !== undefined) size = chosen;
   }
 </script>
@@ -56,7 +54,7 @@
     <Button
       small
       onclick={() => {
-        save(seats.map((_, position) => (position === 0 ? "me" : "own")));
+        ownComputers.takers = seats.map((_, position) => (position === 0 ? "me" : "own"));
       }}
     >
       {t("seatPlan.allOwn")}
@@ -71,7 +69,7 @@
         options={takersAt(position, allowed).map((value) => ({ value, label: t(`seatPlan.kind.${value}`) }))}
         value={taker}
         onchange={(chosen) => {
-          save(seats.with(position, chosen));
+          ownComputers.takers = seats.with(position, chosen);
         }}
       />
     </div>

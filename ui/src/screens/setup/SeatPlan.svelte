@@ -4,10 +4,10 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { amendDraft } from "../../model/draft.svelte";
   import { hasGloas } from "../../model/forks";
   import { Query } from "../../model/query.svelte";
   import { needed } from "../forming/plan";
+  import { draftPlanFor } from "../forming/plan-drafts";
   import Back from "./Back.svelte";
   import Question from "./Question.svelte";
   import SeatChoice from "./SeatChoice.svelte";
@@ -28,7 +28,7 @@
   const network = $derived(node.view?.network?.name ?? "hoodi");
   /** Charon seats aren't offered in a practice run, or on a network with the Gloas fork. */
   const offersCharon = $derived(!isPractice && !hasGloas(network, node.view));
-  const seats = $derived(seatsIn(ownComputers.kinds));
+  const seats = $derived(seatsIn(ownComputers.takers));
   $effect(() => {
     if (node.connected) void query.ask({ seats });
   });
@@ -53,8 +53,7 @@
       router.go({ name: "committee-plan" });
       return;
     }
-    const charonSeatNumbers = seats.flatMap((kind, position) => (kind === "charon" ? position + 1 : []));
-    amendDraft(app, "plan", { size: String(seats.length), charon: charonSeatNumbers.join() });
+    draftPlanFor(app, seats);
     router.go({ name: "plan" });
   }
 </script>

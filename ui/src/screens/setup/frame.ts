@@ -9,7 +9,7 @@ import { setupOf } from "../../model/setup";
 import { clusterSeating } from "../cluster/seating";
 import { asksPlace, isConnecting, pendingInvitation } from "./path";
 import { committeeSeating, lobbySeating, plannedSeating } from "./seating";
-import { takersIn } from "./seats";
+import { fitTakers } from "./seats";
 
 const FRAMED_ROUTES: readonly Route["name"][] = [
   "start",
@@ -58,5 +58,5 @@ export function shownSeating(app: App, ownName: string): Seating {
   }
 
   // Nothing is planned yet, so show the saved draft or the default seats.
-  return plannedSeating(takersIn(app.ownComputers.kinds).map((kind) => ({ kind })));
+  return plannedSeating(fitTakers(app.ownComputers.takers).map((kind) => ({ kind })));
 }
