@@ -284,7 +284,7 @@ impl Nodes {
 /// Sends the list to the page.
 pub(crate) fn emit_list(app: &AppHandle, list: &[ListedNode]) {
     // It's fine if nothing is listening, because a page asks for the list when it loads.
-    let _unheard = app.emit("nodes", list);
+    let _ = app.emit("nodes", list);
 }
 
 pub(crate) fn now_ms() -> u64 {

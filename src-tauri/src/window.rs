@@ -194,7 +194,7 @@ pub(crate) fn on_page_listening(app: &AppHandle) {
 fn send_pending_route(app: &AppHandle) {
     if let Some(to) = app.state::<PendingNavigation>().take_route() {
         // The page may have just closed. The owner can open it again.
-        let _unheard = app.emit_to(WINDOW_LABEL, "go", to);
+        let _ = app.emit_to(WINDOW_LABEL, "go", to);
     }
 }
 

@@ -162,8 +162,7 @@ impl Server {
             return;
         };
         // It's fine if nothing is listening, because the UI asks for the state when it loads.
-        let _unheard =
-            app.emit(&event, LinkEvent { destination: self.name(), state: self.state() });
+        let _ = app.emit(&event, LinkEvent { destination: self.name(), state: self.state() });
     }
 }
 

@@ -59,7 +59,7 @@ pub(crate) fn connect(app: &AppHandle, endpoint: Endpoint, id: u64) -> NodeConne
     tauri::async_runtime::spawn(node_connection::run_connection(source, move |event| {
         // A page that isn't loaded gets no events. It requests the whole state when it opens.
         if shown_id(&app) == Some(id) {
-            let _unheard = app.emit(&format!("node/{id}"), event);
+            let _ = app.emit(&format!("node/{id}"), event);
         }
     }));
     connection

@@ -140,7 +140,7 @@ impl SsvTasks {
         let (done, ended) = oneshot::channel();
         let started = thread::Builder::new().name("ssv-task".into()).spawn(move || {
             worker.run(task);
-            let _unheard = done.send(());
+            let _ = done.send(());
         });
         started.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
         ended.await.map_err(|error| UiError::because(ErrorCode::Internal, error))?;

@@ -247,11 +247,11 @@ impl AbsenceTask {
             AbsenceOrder::Announce(None) => self.planner.cancel(),
             AbsenceOrder::Drill(choice, reply) => {
                 let answer = self.handle_drill_choice(choice).await;
-                let _unheard = reply.send(answer);
+                let _ = reply.send(answer);
             }
             AbsenceOrder::DrillTimes(reply) => {
                 let notes = self.cluster.notes.borrow().clone();
-                let _unheard = reply.send(self.drill_times(&notes));
+                let _ = reply.send(self.drill_times(&notes));
             }
         }
     }

@@ -517,7 +517,7 @@ impl Driver {
                 () = results.closed(), if is_announcement => return,
             };
             // Fails only if the event loop has ended.
-            let _unheard = results.send(TaskResult::Input(Input::BeaconResponse(reply))).await;
+            let _ = results.send(TaskResult::Input(Input::BeaconResponse(reply))).await;
         });
     }
 
@@ -537,8 +537,7 @@ impl Driver {
                     .filter_map(|(validator, signature)| Some((validator.group, (*signature)?)));
                 client.store_group_signatures(duty, &job.root, signatures);
             }
-            let _unheard =
-                results.blocking_send(TaskResult::Input(Input::Combined { duty, outcome }));
+            let _ = results.blocking_send(TaskResult::Input(Input::Combined { duty, outcome }));
         });
     }
 

@@ -143,7 +143,7 @@ impl NodeContext<'_> {
             if let Ok(answer) = host.request(peer, protocol, question).await {
                 let reply =
                     ProtocolEvent::Reply { from: peer, protocol, answer, rtt: sent_at.elapsed() };
-                let _unheard = results.send(reply).await;
+                let _ = results.send(reply).await;
             }
         }
     }

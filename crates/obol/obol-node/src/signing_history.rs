@@ -89,7 +89,7 @@ impl SigningHistoryHandle {
     ) -> Result<A, UiError> {
         let command = |reply: oneshot::Sender<_>| {
             SignerJob::new(request, move |answer| {
-                let _unheard = reply.send(answer);
+                let _ = reply.send(answer);
             })
         };
         let reply: Result<A, E> = self.thread.request(command).await?;

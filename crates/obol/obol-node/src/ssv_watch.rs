@@ -131,7 +131,7 @@ impl SsvWatch {
                 }
                 if !validators.is_empty() {
                     let all = GateEvent::Stopped(all);
-                    let _unheard = driver.blocking_send(TaskResult::Gate(all));
+                    let _ = driver.blocking_send(TaskResult::Gate(all));
                 }
                 events.send(ClusterEvent::SsvRead(is_complete));
             }

@@ -315,7 +315,7 @@ impl ClientHandle {
 
         for (duty, signed) in accepted {
             // Fails only if the event loop has ended.
-            let _unheard = self
+            let _ = self
                 .0
                 .event_loop
                 .blocking_send(TaskResult::Input(Input::SignedByClient(duty, signed)));

@@ -198,7 +198,7 @@ async fn run(
     let host_config = host_config(options, &key, &ceremony)?;
     let _guard = guard_key(&config.folder, "hearth dkg", None, installation).await?;
     let mut connections = Connections::open(host_config, &query).await?;
-    let _unheard = progress.send(DkgProgress::Listening(connections.host.listen_addresses()));
+    let _ = progress.send(DkgProgress::Listening(connections.host.listen_addresses()));
     let files =
         ClusterFiles::new(Place::Own(config.folder.clone()), network, options, installation)?;
 
@@ -245,7 +245,7 @@ async fn run(
         }
 
         // The interrupted ceremony can't be resumed, so start a new one.
-        let _unheard = progress.send(DkgProgress::Restarted);
+        let _ = progress.send(DkgProgress::Restarted);
         if let Err(error) = check_room(&config.folder) {
             break Err(CeremonyError::NoRoom(error));
         }

@@ -372,7 +372,7 @@ async fn run_lobby(
                     is_in_use: current.as_ref().is_some_and(is_in_use),
                 });
                 // The caller may have disconnected.
-                let _unheard = reply.send(state);
+                let _ = reply.send(state);
             }
             event = next_event => if let Some(lobby) = &mut current {
                 lobby.handle_event(event, &resources).await;

@@ -134,7 +134,7 @@ pub async fn run_relay(
             if let RelayEvent::Listening(known) = &event {
                 addresses.send_replace(reachable_addresses(known));
             }
-            let _unheard = events.send(event);
+            let _ = events.send(event);
         }
     };
     let (outcome, ()) = tokio::join!(serve_relay(server, sender, stop), forward_events);

@@ -85,7 +85,7 @@ impl RestartTask {
             tokio::select! {
                 Some((choice, reply)) = self.orders.recv() => {
                     is_waiting = self.apply_choice(choice, is_waiting).await;
-                    let _unheard = reply.send(self.build_reply(is_waiting));
+                    let _ = reply.send(self.build_reply(is_waiting));
                 }
                 () = sleep(POLL_INTERVAL), if is_waiting => {}
                 else => return,

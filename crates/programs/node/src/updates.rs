@@ -164,7 +164,7 @@ impl UpdateTask {
             let input = tokio::select! {
                 order = self.orders.recv() => {
                     let Some((choice, reply)) = order else { return };
-                    let _unheard = reply.send(self.handle_choice(choice).await);
+                    let _ = reply.send(self.handle_choice(choice).await);
                     continue;
                 }
                 finished = wait_for_work(&mut self.running_work) => finished.unwrap_or(Input::Tick),

@@ -301,7 +301,7 @@ impl AlertDispatcher {
             if let Some(heartbeat) = &mut self.heartbeat
                 && let Some(reply) = heartbeat.update(now_ms, &view, &self.sender)
             {
-                let _unheard = reply.send(Ok(self.to_reply()));
+                let _ = reply.send(Ok(self.to_reply()));
             }
 
             // Report the state of the channels to the status view.
@@ -416,7 +416,7 @@ impl AlertDispatcher {
             let answer = outcome
                 .map(|()| self.to_reply())
                 .map_err(|e| UiError::because(ErrorCode::NotDelivered, e));
-            let _unheard = reply.send(answer);
+            let _ = reply.send(answer);
         }
     }
 
@@ -448,13 +448,13 @@ impl AlertDispatcher {
             ChannelsQuery::MuteKind(request, reply) => (reply, self.mute_kind(request).await),
             ChannelsQuery::Remove(request, reply) => (reply, self.remove_channel(&request).await),
             ChannelsQuery::LoadRestored(reply) => {
-                let _unheard = reply.send(self.load_restored().await);
+                let _ = reply.send(self.load_restored().await);
                 return;
             }
             ChannelsQuery::Mailer(reply) => {
                 let mut targets = self.channels.iter().map(|channel| &channel.kept.target);
                 let mailer = targets.find(|target| matches!(target, ChannelTarget::Email { .. }));
-                let _unheard = reply.send(mailer.cloned());
+                let _ = reply.send(mailer.cloned());
                 return;
             }
             ChannelsQuery::Test(request, reply) => match self.find(request.id) {
@@ -474,7 +474,7 @@ impl AlertDispatcher {
                 }
             },
         };
-        let _unheard = reply.send(answer);
+        let _ = reply.send(answer);
     }
 
     /// Loads the settings that were just restored from a backup. Returns whether they contain a

@@ -125,7 +125,7 @@ impl MachineMonitor {
             self.poll(asked.is_some()).await;
             events.send(StatusEvent::Machine(self.machine.clone()));
             if let Some(reply) = asked {
-                let _unheard = reply.send(self.machine.clone());
+                let _ = reply.send(self.machine.clone());
             }
             before = now().get();
         }

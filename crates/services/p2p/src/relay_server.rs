@@ -271,7 +271,7 @@ pub async fn serve_relay(
                     if listed_at.take().is_some() {
                         list_addresses(&swarm, &sender);
                     }
-                    let _unheard = sender.send(event);
+                    let _ = sender.send(event);
                 }
             }
             _ => {}
@@ -327,7 +327,7 @@ fn relay_event(event: relay::Event) -> Option<RelayEvent> {
 fn list_addresses(swarm: &Swarm<Behaviour>, sender: &mpsc::UnboundedSender<RelayEvent>) {
     let addresses = shown(swarm.external_addresses(), *swarm.local_peer_id());
     if !addresses.is_empty() {
-        let _unheard = sender.send(RelayEvent::Listening(addresses));
+        let _ = sender.send(RelayEvent::Listening(addresses));
     }
 }
 

@@ -101,7 +101,7 @@ impl OperatorHistory {
     ) -> Result<A, UiError> {
         let (reply, answer) = oneshot::channel();
         self.events.send(Event::Command(Box::new(move |operator| {
-            let _unheard = reply.send(command(operator));
+            let _ = reply.send(command(operator));
         })));
         answer.await.map_err(|_| not_running())
     }

@@ -30,7 +30,7 @@ pub async fn read_chain<T: Send + 'static, E: From<RegistryError> + Send + 'stat
     let is_stopped = Arc::clone(&stop.0);
 
     let work = move || {
-        let _unheard = reply.send(read(&mut |_, _| !is_stopped.load(Ordering::Relaxed)));
+        let _ = reply.send(read(&mut |_, _| !is_stopped.load(Ordering::Relaxed)));
     };
     std::thread::Builder::new().name("ssv".into()).spawn(work).map_err(RegistryError::System)?;
 

@@ -188,7 +188,7 @@ impl FriendTask {
 
         self.connection.close().await;
         if let Some(done) = caller {
-            let _unheard = done.send(Ok(()));
+            let _ = done.send(Ok(()));
         }
     }
 

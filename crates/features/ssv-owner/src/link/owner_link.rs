@@ -237,13 +237,13 @@ impl OwnerTask {
                     Some(OwnerOrder::Change(change, done)) => {
                         let changed = self.change(change).await;
                         self.poll().await;
-                        let _unheard = done.send(changed);
+                        let _ = done.send(changed);
                     }
                     Some(OwnerOrder::Ask(seat, request, asker)) => self.ask(seat, request, asker).await,
                     Some(OwnerOrder::Remove(done)) => match self.saved.remove().await {
                         Ok(()) => {
                             self.connection.close().await;
-                            let _unheard = done.send(Ok(()));
+                            let _ = done.send(Ok(()));
                             return;
                         }
                         Err(error) => drop(done.send(Err(error))),
@@ -295,7 +295,7 @@ impl OwnerTask {
         if let Some(answer) = answer
             && let Some(asker) = self.askers.remove(&number)
         {
-            let _unheard = asker.send(answer);
+            let _ = asker.send(answer);
         }
         Some(encode(&reply))
     }

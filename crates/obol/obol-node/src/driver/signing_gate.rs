@@ -216,7 +216,7 @@ impl Driver {
 
         let results = self.task_results.sender.clone();
         let work = SignerJob::new(CloseGap { agreed, validators, update }, move |stored| {
-            let _unheard = results.blocking_send(TaskResult::Gate(GateEvent::Stored(stored)));
+            let _ = results.blocking_send(TaskResult::Gate(GateEvent::Stored(stored)));
         });
         if !self.signing_thread.try_queue(work) {
             // Report the write as failed, so that it's retried later.
@@ -239,7 +239,7 @@ impl Driver {
             tokio::select! {
                 response = beacon.read_recent_attestations(request) => {
                     let watched = GateEvent::Watched(Box::new(response));
-                    let _unheard = results.send(TaskResult::Gate(watched)).await;
+                    let _ = results.send(TaskResult::Gate(watched)).await;
                 }
                 () = results.closed() => {}
             }
@@ -321,13 +321,13 @@ impl Driver {
             // have run it just for that.
             let resumed_no_validator = still_stopped.validators == stopped_before;
             if is_source_unconfirmed && is_any_running && resumed_no_validator {
-                let _unheard = results.blocking_send(TaskResult::Gate(GateEvent::BoundLifted));
+                let _ = results.blocking_send(TaskResult::Gate(GateEvent::BoundLifted));
             }
 
             // Validators that are also registered with SSV operators stay stopped.
             let stopped = GateEvent::Stopped(still_stopped.validators.clone());
-            let _unheard = results.blocking_send(TaskResult::Gate(stopped));
-            let _unheard = reply.send(still_stopped);
+            let _ = results.blocking_send(TaskResult::Gate(stopped));
+            let _ = reply.send(still_stopped);
         });
 
         self.gate.acknowledged_until = Some(now);
@@ -365,8 +365,7 @@ impl Driver {
                 );
             }
             if !stopped.validators.is_empty() {
-                let _unheard =
-                    results.blocking_send(TaskResult::Gate(GateEvent::Stopped(stopped.all)));
+                let _ = results.blocking_send(TaskResult::Gate(GateEvent::Stopped(stopped.all)));
             }
         });
     }

@@ -55,7 +55,7 @@ impl Driver {
                 Err(SendError::Unsupported) => HistoryEvent::Unsupported(peer),
                 Err(_) => HistoryEvent::Replied(peer, None),
             };
-            let _unheard = results.send(TaskResult::HistoryEvent(event)).await;
+            let _ = results.send(TaskResult::HistoryEvent(event)).await;
         });
     }
 
@@ -111,7 +111,7 @@ impl Driver {
                 latest_lost_epoch: forgotten,
             });
             let stored = HistoryEvent::Stored(peer, statement);
-            let _unheard = results.blocking_send(TaskResult::HistoryEvent(stored));
+            let _ = results.blocking_send(TaskResult::HistoryEvent(stored));
         });
 
         if !self.signing_thread.try_queue(work) {
@@ -143,7 +143,7 @@ impl Driver {
         tasks.spawn(async move {
             tokio::time::sleep(delay).await;
             let delayed_query = HistoryEvent::Asked(to, query, reply);
-            let _unheard = results.send(TaskResult::HistoryEvent(delayed_query)).await;
+            let _ = results.send(TaskResult::HistoryEvent(delayed_query)).await;
         });
     }
 

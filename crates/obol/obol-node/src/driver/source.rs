@@ -40,7 +40,7 @@ impl Driver {
             {
                 let checkpoints =
                     GateEvent::Proposed { source: data.source.epoch, target: data.target.epoch };
-                let _unheard = results.send(TaskResult::Gate(checkpoints)).await;
+                let _ = results.send(TaskResult::Gate(checkpoints)).await;
             }
         });
     }

@@ -74,7 +74,7 @@ pub(super) fn request(slot: Slot, reply: oneshot::Sender<Roots>, node: &NodeCont
             // A timeout, a failed request and a reply of the wrong length all give `None`.
             answer.await.ok()?.ok()?.try_into().ok().map(Root::new)
         };
-        let _unheard = reply.send(join_all(peers.into_iter().map(fetch_root)).await);
+        let _ = reply.send(join_all(peers.into_iter().map(fetch_root)).await);
     });
 }
 

@@ -104,7 +104,7 @@ impl DutyAccounts {
     ) {
         if !self.is_enabled() {
             // Sending only fails if the caller has stopped waiting.
-            let _unheard = reply.send(None);
+            let _ = reply.send(None);
             return;
         }
 
@@ -114,7 +114,7 @@ impl DutyAccounts {
         node.tasks.spawn(async move {
             let accounts =
                 join_all(peers.into_iter().map(|peer| request(&host, peer, operators, duty))).await;
-            let _unheard = reply.send(Some(accounts));
+            let _ = reply.send(Some(accounts));
         });
     }
 }
@@ -287,7 +287,7 @@ mod tests {
             while let Some(StatusQuery::Duties(request, reply)) = asked.recv().await {
                 let slot = Slot::new(request.before.unwrap().get() - 1);
                 let duties = vec![missed(request.cluster.unwrap(), slot)];
-                let _unheard = reply.send(DutiesReply { duties, more: false });
+                let _ = reply.send(DutiesReply { duties, more: false });
             }
         });
         let view = Publisher::new(judge(NodeView::default())).watch();

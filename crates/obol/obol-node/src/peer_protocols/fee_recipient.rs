@@ -246,7 +246,7 @@ impl FeeRecipientStore {
                 let next = match self.with_proposal(address, now, node) {
                     Ok(next) => next,
                     Err(refused) => {
-                        let _unheard = reply.send(Err(refused));
+                        let _ = reply.send(Err(refused));
                         return None;
                     }
                 };
@@ -286,7 +286,7 @@ impl FeeRecipientStore {
             |(address, signed_at)| Ok((address, self.with_proposal(address, signed_at, node)?));
         match stored.map_err(not_stored).and_then(apply_proposal) {
             Err(error) => {
-                let _unheard = reply.send(Err(error));
+                let _ = reply.send(Err(error));
                 None
             }
             Ok((address, next)) => {
@@ -303,7 +303,7 @@ impl FeeRecipientStore {
                     ViewPart::FeeProposal(Some(proposal)) if !agreed => proposal.operators,
                     _ => Vec::new(),
                 };
-                let _unheard = reply.send(Ok(SetFeeRecipientReply { agreed, operators }));
+                let _ = reply.send(Ok(SetFeeRecipientReply { agreed, operators }));
                 self.handle_new_votes(changes_before, node)
             }
         }

@@ -85,7 +85,7 @@ impl KeyShareProofs {
                     // `on_minute` tries again.
                     Err(_) => return,
                 };
-            let _unheard = results.send(ProtocolEvent::KeyShares(peer, check)).await;
+            let _ = results.send(ProtocolEvent::KeyShares(peer, check)).await;
         });
     }
 }

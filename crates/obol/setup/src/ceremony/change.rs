@@ -155,7 +155,7 @@ async fn run(
 
     let query = RelayQuery::new(ceremony.definition_hash(), &plan.definition().uuid);
     let mut connections = Connections::open(host_config, &query).await?;
-    let _unheard = progress.send(DkgProgress::Listening(connections.host.listen_addresses()));
+    let _ = progress.send(DkgProgress::Listening(connections.host.listen_addresses()));
     let files = ClusterFiles::new(Place::Changed(target), network, &options, installation)?;
 
     // Start over if a peer needs the older protocol.

@@ -317,7 +317,7 @@ impl<'a> Driver<'a> {
         if self.unconfirmed_peers.is_empty() {
             self.start_reports();
         } else {
-            let _unheard = self.progress.send(DkgProgress::Back(self.ceremony.step()));
+            let _ = self.progress.send(DkgProgress::Back(self.ceremony.step()));
         }
 
         // Entries at this point mean that this node has restarted. Ask the peers even if the first
@@ -469,7 +469,7 @@ impl<'a> Driver<'a> {
         }
         let published_step = self.published_steps.insert(from, report.step);
         if published_step != Some(report.step) {
-            let _unheard = self.progress.send(DkgProgress::At(from, report.step));
+            let _ = self.progress.send(DkgProgress::At(from, report.step));
         }
         self.begin_if_all_are_here()
     }
@@ -558,7 +558,7 @@ impl<'a> Driver<'a> {
         let step = self.ceremony.step();
         self.idle = IdleTimer::begin(Instant::now());
         self.report_content.send_modify(|content| content.step = step);
-        let _unheard = self.progress.send(DkgProgress::Step(step));
+        let _ = self.progress.send(DkgProgress::Step(step));
         self.start_reports();
         self.needs_resend = self.others().collect();
         if let Some(frame) = self.outbox.asking() {
@@ -707,7 +707,7 @@ impl<'a> Driver<'a> {
                 tokio::task::block_in_place(|| self.files.confirm());
             }
             self.report_content.send_modify(|content| content.step = step);
-            let _unheard = self.progress.send(DkgProgress::Step(step));
+            let _ = self.progress.send(DkgProgress::Step(step));
             self.idle = IdleTimer::begin(Instant::now());
         }
 
@@ -764,7 +764,7 @@ impl<'a> Driver<'a> {
         let number = self.ceremony.number();
         self.saving = Some(tokio::task::spawn_blocking(move || {
             files.save(&formed, &mut |done, total| {
-                let _unheard = progress.send(DkgProgress::Saving(done, total));
+                let _ = progress.send(DkgProgress::Saving(done, total));
             })?;
             Ok(result_of(&formed, number))
         }));

@@ -144,7 +144,7 @@ pub(super) async fn send_reports(
                 }
                 if !has_answered {
                     has_answered = true;
-                    let _unheard = events.send(PeerEvent::Answered(to)).await;
+                    let _ = events.send(PeerEvent::Answered(to)).await;
                 }
                 backoff.reset();
                 sleep_until(next).await;

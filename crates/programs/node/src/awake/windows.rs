@@ -17,7 +17,7 @@ pub(crate) async fn lock() -> Result<Lock, String> {
     let (thread, dropped) = mpsc::channel();
     let (answer, accepted) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
-        let _unheard = answer.send(set(ES_CONTINUOUS | ES_SYSTEM_REQUIRED));
+        let _ = answer.send(set(ES_CONTINUOUS | ES_SYSTEM_REQUIRED));
         // Nothing is ever sent, so this blocks until the `Lock` is dropped.
         let _dropped = dropped.recv();
         set(ES_CONTINUOUS);

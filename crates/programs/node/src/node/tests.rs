@@ -164,8 +164,7 @@ async fn failed_cluster_starts_while_another_runs() {
         if matches!(event, NodeEvent::Started { .. }) {
             // The duties begin when all clusters are open.
             std::thread::sleep(Duration::from_millis(5));
-            let _unheard =
-                started.send((cluster, loops.all_progressed_within(Duration::from_millis(1))));
+            let _ = started.send((cluster, loops.all_progressed_within(Duration::from_millis(1))));
         }
     });
     let stop = CancellationToken::new();
@@ -299,7 +298,7 @@ impl Runner for Controlled {
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let (fail, failed) = tokio::sync::oneshot::channel();
-        let _unheard = self.0.send(Run { fail, stop: stop.clone(), host: services.host });
+        let _ = self.0.send(Run { fail, stop: stop.clone(), host: services.host });
         let work = async move {
             stop.run_until_cancelled(failed).await.map_or(Ok(()), |error| Err(error.unwrap()))
         };
@@ -326,7 +325,7 @@ async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_run
     let (cluster_started, mut cluster_starts) = mpsc::unbounded_channel();
     let observer = Arc::new(move |_, _, event: &NodeEvent| {
         if matches!(event, NodeEvent::Started { .. }) {
-            let _unheard = cluster_started.send(());
+            let _ = cluster_started.send(());
         }
     });
     let (started, mut runs) = mpsc::unbounded_channel();
@@ -340,7 +339,7 @@ async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_run
     };
     let node = tokio::spawn(async move {
         let pause = move |attempts: u32| {
-            let _unheard = paused.send(attempts);
+            let _ = paused.send(attempts);
             Duration::from_millis(20)
         };
         run_with(&home, settings, installation, observer, control, &pause, TaskMonitor::default())

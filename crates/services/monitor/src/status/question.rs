@@ -45,25 +45,24 @@ impl StatusQuery {
         match self {
             Self::Duties(request, reply) => {
                 let all = newest_first(duty_logs().flat_map(DutyLog::newest_first));
-                let _unheard = reply.send(request.answer(all.into_iter().cloned()));
+                let _ = reply.send(request.answer(all.into_iter().cloned()));
             }
             Self::Pending(request, reply) => {
                 let pending = newest_first(duty_logs().flat_map(DutyLog::pending));
                 let wanted = pending.into_iter().filter(|duty| request.wants(duty));
-                let _unheard = reply.send(wanted.cloned().collect());
+                let _ = reply.send(wanted.cloned().collect());
             }
             Self::Cluster(cluster, reply) => {
-                let _unheard = reply.send(states.get(&cluster).map(ClusterState::facts).cloned());
+                let _ = reply.send(states.get(&cluster).map(ClusterState::facts).cloned());
             }
             Self::Alerts(request, reply) => {
-                let _unheard = reply.send(alerts.reply(request.past));
+                let _ = reply.send(alerts.reply(request.past));
             }
             Self::Snooze(request, reply) => {
-                let _unheard = reply.send(alerts.snooze(&request).map(|()| alerts.reply(0)));
+                let _ = reply.send(alerts.snooze(&request).map(|()| alerts.reply(0)));
             }
             Self::SetCause(request, reply) => {
-                let _unheard =
-                    reply.send(alerts.set_cause(&request).map(|()| alerts.reply(PAST_ALERTS)));
+                let _ = reply.send(alerts.set_cause(&request).map(|()| alerts.reply(PAST_ALERTS)));
             }
         }
     }
