@@ -38,7 +38,7 @@ const HOMES: &[(&str, &[&str])] = &[
             "hearth-beacon",
             "hearth-channels",
             "hearth-clients",
-            "hearth-ssv-client",
+            "hearth-ssv-dkg-client",
             "hearth-update",
             "hearth-web",
         ],

@@ -23,7 +23,7 @@ use hearth_files::read;
 use hearth_files::write::replace_private;
 use hearth_home::Installation;
 use hearth_ssv::OperatorId;
-use hearth_ssv_client::ServerUrl;
+use hearth_ssv_dkg_client::ServerUrl;
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 

@@ -41,7 +41,7 @@ pub use friend_link::FriendLink;
 pub use hearth_lobby::committee::{Holder, LinkTerms};
 use hearth_runtime::TaskMonitor;
 use hearth_settings::SettingsHandle;
-pub use hearth_ssv_client::{Carrier, Carriers};
+pub use hearth_ssv_dkg_client::{Carrier, Carriers};
 pub use local_operator::{LocalOperator, own_carrier};
 pub use message::Statement;
 pub use owner::{InvitedSeat, SeatedFriend};

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use hearth_lobby::InviteError;
 use hearth_ssv::OperatorId;
-use hearth_ssv_client::InvalidServerUrl;
+use hearth_ssv_dkg_client::InvalidServerUrl;
 use hearth_types::typed::AddressError;
 
 use crate::commands::SsvError;

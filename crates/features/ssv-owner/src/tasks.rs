@@ -26,7 +26,7 @@ use hearth_api::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
 use hearth_home::Installation;
 use hearth_runtime::run_blocking;
 use hearth_settings::{Settings, SettingsHandle};
-use hearth_ssv_client::Carriers;
+use hearth_ssv_dkg_client::Carriers;
 use hearth_text::text;
 use hearth_types::{Network, SsvNetwork};
 use tokio::sync::oneshot;

@@ -10,7 +10,7 @@ use hearth_api::ssv::SsvOperators;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_ssv::contract::{Contracts, RegistrationProblem};
 use hearth_ssv::{Operator, OperatorId, OperatorSet};
-use hearth_ssv_client::Connections;
+use hearth_ssv_dkg_client::Connections;
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
 

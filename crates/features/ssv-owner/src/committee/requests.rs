@@ -23,7 +23,7 @@ use hearth_api::text::plain;
 use hearth_lobby::NAME_BYTES;
 use hearth_runtime::{absolute, run_blocking, sentence};
 use hearth_ssv::OperatorId;
-use hearth_ssv_client::{Carriers, ServerUrl};
+use hearth_ssv_dkg_client::{Carriers, ServerUrl};
 use hearth_text::text;
 
 use super::driver::Driver;

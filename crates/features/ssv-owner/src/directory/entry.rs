@@ -8,7 +8,7 @@ use hearth_api::ssv_directory::SsvListed;
 use hearth_api::text::plain;
 use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{short_ether, yearly};
-use hearth_ssv_client::ServerUrl;
+use hearth_ssv_dkg_client::ServerUrl;
 use hearth_status::{meanings, typed_parts};
 use hearth_types::ExecutionAddress;
 use serde::{Deserialize, Serialize};

@@ -11,7 +11,7 @@ use hearth_obol::cluster::withdrawal_credentials;
 use hearth_runtime::sentence;
 use hearth_ssv::ceremony::{Route, Terms, read_init};
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_client::CarrierError;
+use hearth_ssv_dkg_client::CarrierError;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, ForkVersion, Gwei, OwnerAddress, UnixMillis};
 use minicbor::{Decode, Encode};

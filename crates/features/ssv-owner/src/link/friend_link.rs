@@ -13,7 +13,7 @@ use hearth_lobby::committee::CommitteeInvite;
 use hearth_runtime::{Mailbox, sentence};
 use hearth_setup::forming::committee::FriendConnection;
 use hearth_setup::forming::own_name;
-use hearth_ssv_client::{Carrier, CarrierError};
+use hearth_ssv_dkg_client::{Carrier, CarrierError};
 use hearth_ssv_node::OperatorError;
 use serde::Serialize;
 use tokio::sync::{mpsc, oneshot, watch};

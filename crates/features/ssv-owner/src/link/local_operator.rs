@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use hearth_ssv::ceremony::Route;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_client::{Carrier, CarrierError};
+use hearth_ssv_dkg_client::{Carrier, CarrierError};
 use hearth_ssv_node::{HomeSeat, OperatorError, SeatSigner};
 use hearth_text::text;
 use tokio::sync::Mutex;

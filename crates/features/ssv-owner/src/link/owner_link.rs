@@ -16,7 +16,7 @@ use hearth_lobby::committee::LinkTerms;
 use hearth_runtime::{Mailbox, sentence};
 use hearth_setup::forming::committee::{OwnerConnection, Rendezvous};
 use hearth_ssv::ceremony::Route;
-use hearth_ssv_client::{Carrier, CarrierError};
+use hearth_ssv_dkg_client::{Carrier, CarrierError};
 use hearth_text::text;
 use minicbor::{Decode, Encode};
 use serde::Serialize;

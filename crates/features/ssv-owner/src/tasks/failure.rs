@@ -2,7 +2,7 @@
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_runtime::sentence;
-use hearth_ssv_client::ClientError;
+use hearth_ssv_dkg_client::ClientError;
 use hearth_text::text;
 use hearth_types::UnixMillis;
 use hearth_types::explanation::{Explain, Explanation};
@@ -127,7 +127,7 @@ mod tests {
     use hearth_ssv::OperatorId;
     use hearth_ssv::ceremony::{Rule, Violation};
     use hearth_ssv::keyshares::KeysharesError;
-    use hearth_ssv_client::ConnectionError;
+    use hearth_ssv_dkg_client::ConnectionError;
     use hearth_ssv_registry::RegistryError;
     use hearth_types::OwnerNonce;
 

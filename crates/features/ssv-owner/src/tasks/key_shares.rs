@@ -10,7 +10,7 @@ use hearth_beacon::block_on;
 use hearth_cluster::removal_warning;
 use hearth_home::clock;
 use hearth_runtime::absolute;
-use hearth_ssv_client::Connections;
+use hearth_ssv_dkg_client::Connections;
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress};
 use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hearth_api::ssv::{SsvOperators, SsvServer, SsvStep};
 use hearth_api::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest, SsvKnownPart};
 use hearth_ssv::OperatorId;
-use hearth_ssv_client::ServerUrl;
+use hearth_ssv_dkg_client::ServerUrl;
 
 use super::Resources;
 use super::failure::Failure;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{SsvFailure, SsvStep, SsvTask};
 use hearth_ssv::OperatorId;
-use hearth_ssv_client::Carriers;
+use hearth_ssv_dkg_client::Carriers;
 use hearth_text::text;
 use hearth_types::{ForkVersion, SsvNetwork};
 

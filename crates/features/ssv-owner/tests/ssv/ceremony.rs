@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hearth_home::clock;
 use hearth_ssv::ceremony::{CeremonyError, Rule, Terms, Violation};
 use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, Operators};
-use hearth_ssv_client::{ClientError, Connections, ServerUrl};
+use hearth_ssv_dkg_client::{ClientError, Connections, ServerUrl};
 use hearth_ssv_node::run_ssv_operator;
 use hearth_types::{ForkVersion, Gwei, OwnerNonce};
 use tokio::net::TcpListener;

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_ssv_client::{ClientError, Connections};
+use hearth_ssv_dkg_client::{ClientError, Connections};
 use hearth_ssv_owner::commands::{Change, OperatorId, parse_signature, read_proofs};
 
 use super::registration::{RegistrationArguments, Servers};

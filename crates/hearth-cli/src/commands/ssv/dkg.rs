@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_ssv_client::Connections;
+use hearth_ssv_dkg_client::Connections;
 
 use super::registration::{RegistrationArguments, Servers};
 use crate::output;

@@ -13,7 +13,7 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use hearth_home::clock;
 use hearth_settings::Settings;
-use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
+use hearth_ssv_dkg_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_ssv_owner::commands::{
     NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, chain_id,
     parse_numbers, parse_server, read_servers, save_ceremony,

@@ -9,7 +9,7 @@ use hearth_settings::{Settings, Testnet};
 use hearth_ssv::ceremony::{
     Arrival, CeremonyOperator, Initiator, InitiatorIdentity, Route, read_health,
 };
-use hearth_ssv_client::CarrierError;
+use hearth_ssv_dkg_client::CarrierError;
 use hearth_types::{Network, UnixMillis};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

@@ -13,7 +13,7 @@ use hearth_p2p::{RelayBounds, RelayEvent, RelayServer, free_ports, serve_relay};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv::ceremony::{Arrival, CeremonyOperator, Route};
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_client::{CarrierError, Connections, ServerUrl};
+use hearth_ssv_dkg_client::{CarrierError, Connections, ServerUrl};
 use hearth_ssv_node::{OperatorError, run_ssv_operator};
 use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
