@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 use hearth_qbft::{Config, Input, Message, Output, Qbft, Round, Timer, Vote};
 use hearth_types::{Duty, DutyKind, OperatorIndex};
 
-use crate::equivocation::{Equivocation, EquivocationDetector};
+use crate::equivocation::EquivocationDetector;
 use crate::values::Values;
-use crate::{ConsensusDraft, ConsensusMessage, Digest, Proof, Value};
+use crate::{ConsensusDraft, ConsensusMessage, Digest, Equivocation, Proof, Value};
 
 /// The maximum number of messages from one peer that wait for their duty to begin, or for their
 /// value to arrive. An honest peer sends a few each round.

@@ -16,6 +16,10 @@ use hearth_types::{
 };
 use thiserror::Error;
 
+/// A beacon node counts as stalled after this many slots without a new head. That many empty slots
+/// in a row are rare.
+pub const STALLED_SLOTS: u64 = 5;
+
 /// A request to the beacon nodes. The adapter retries after any error until the request's
 /// deadline, and then returns the last failure.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -17,7 +17,8 @@ use hearth_types::{
     Proposal, SignatureBytes, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey,
 };
 
-use crate::{DutyMessage, NoSignature, sign};
+use crate::message::signing_root;
+use crate::{DutyMessage, NoSignature};
 
 /// Public keys of our shares, by validator index.
 pub type OwnShares = Arc<BTreeMap<ValidatorIndex, PublicKey>>;
@@ -116,7 +117,7 @@ impl SignatureRequest {
             _ => self.message.clone(),
         };
 
-        let root = sign::root(spec, duty, &message).ok()?;
+        let root = signing_root(spec, duty, &message).ok()?;
         let signature = Signature::from_bytes(offered.signature.as_bytes()).ok()?;
         if !signature.verify(&self.share, &root) {
             return None;
@@ -166,7 +167,7 @@ pub fn is_valid_early_signature(
     if slot >= first_slot_too_far {
         return false;
     }
-    let Ok(root) = sign::root(spec, part.duty, &message) else { return false };
+    let Ok(root) = signing_root(spec, part.duty, &message) else { return false };
     let Ok(signature) = Signature::from_bytes(offered.signature.as_bytes()) else { return false };
     if shares.is_empty() {
         return true;
@@ -309,7 +310,7 @@ impl ClientWork {
     ) {
         let request = self.requests_for(duty).find(|(_, candidate)| {
             candidate.validator == *validator
-                && sign::root(spec, duty, &candidate.message).as_ref() == Ok(root)
+                && signing_root(spec, duty, &candidate.message).as_ref() == Ok(root)
         });
         if let Some((&part, _)) = request {
             self.group_signatures.insert(part, signature);

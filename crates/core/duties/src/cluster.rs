@@ -21,9 +21,7 @@ use hearth_types::{
     ValidatorRegistration,
 };
 
-/// How long after a fee recipient change other clients may still be unaware of it, in seconds.
-/// Charon asks Obol's API once a day, and operators copy its file by hand.
-pub const RECIPIENT_TRANSITION_S: u64 = 7 * 86_400;
+use crate::RECIPIENT_TRANSITION_S;
 
 /// A decision on the fee recipient. The greatest one by `Ord` counts, so operators that know the
 /// same decisions pay the same address, whichever order they learned of them in.

@@ -18,10 +18,10 @@ use hearth_types::{
 };
 use thiserror::Error;
 
-use crate::equivocation::{Equivocation, SignedData};
-use crate::message::DutyMember;
+use crate::message::{DutyMember, are_gas_variant_messages, signing_root};
 use crate::{
-    Cluster, DutyEvent, DutyMessage, Partial, PeerSignature, SignerSamples, UnsignableMessage, sign,
+    Cluster, DutyEvent, DutyMessage, Equivocation, Partial, PeerSignature, SignedData,
+    SignerSamples, UnsignableMessage,
 };
 
 /// How many times one share may sign new proposer preferences for a duty. An operator does that
@@ -198,7 +198,7 @@ impl Collection {
     ) -> Vec<PartialNotStored> {
         let mut violations: Vec<PartialNotStored> = Vec::new();
         for partial in partials {
-            let member = partial.message.member(partial.validator);
+            let member = DutyMember::from_message(partial.validator, &partial.message);
             let stored = if partial.share != from.share() {
                 Err(PartialNotStored::WrongShare(partial.share))
             } else if cluster.validators.contains_key(&partial.validator) && !has_duty(&member) {
@@ -231,8 +231,8 @@ impl Collection {
         if share_key.is_none() {
             return Err(PartialNotStored::UnknownValidatorOrShare);
         }
-        let root = sign::root(spec, self.duty, &message).map_err(PartialNotStored::Unsignable)?;
-        let member = message.member(validator);
+        let root = signing_root(spec, self.duty, &message).map_err(PartialNotStored::Unsignable)?;
+        let member = DutyMember::from_message(validator, &message);
 
         // Look for an earlier signature that rules this one out. Where a share may sign several
         // messages, only a signature of the same message does.
@@ -283,7 +283,10 @@ impl Collection {
 
         self.partials.entry(member).or_default().retain(|stored| {
             stored.share != share
-                || self.messages.get(&stored.root).is_some_and(|old| old.is_gas_variant_of(new))
+                || self
+                    .messages
+                    .get(&stored.root)
+                    .is_some_and(|old| are_gas_variant_messages(old, new))
         });
         Ok(())
     }
@@ -305,7 +308,7 @@ impl Collection {
         // alone, because the network only accepts the first.
         let Some(root) = root else { return true };
         let Some(message) = self.messages.get(&root) else { return true };
-        self.messages.get(done).is_some_and(|done| done.is_gas_variant_of(message))
+        self.messages.get(done).is_some_and(|done| are_gas_variant_messages(done, message))
     }
 
     /// Error for a share that signed two different messages for one duty.
@@ -522,7 +525,7 @@ impl Collection {
     /// Whether one of these partial signatures of a share is stored already.
     pub(crate) fn contains_any_signature(&self, share: ShareIndex, partials: &[Partial]) -> bool {
         partials.iter().any(|partial| {
-            let member = partial.message.member(partial.validator);
+            let member = DutyMember::from_message(partial.validator, &partial.message);
             self.partials_from_share(&member, share)
                 .any(|stored| stored.signature == partial.signature)
         })

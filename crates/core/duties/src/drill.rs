@@ -134,7 +134,7 @@ mod tests {
     use hearth_types::{Duty, Slot};
 
     use super::*;
-    use crate::{Failure, Stage};
+    use crate::{Failure, FailureCode, Stage};
 
     const ME: OperatorIndex = OperatorIndex::new(0).unwrap();
     const BEGAN: UnixMillis = UnixMillis::new(1_000_000);
@@ -142,11 +142,8 @@ mod tests {
 
     /// Result of an attestation duty with these signers.
     fn duty(signers: &[u8]) -> DutyEvent {
-        let failure = Failure {
-            stage: Stage::Agree,
-            code: crate::FailureCode::NoConsensus,
-            detail: String::new(),
-        };
+        let failure =
+            Failure { stage: Stage::Agree, code: FailureCode::NoConsensus, detail: String::new() };
         DutyEvent::Finished {
             duty: Duty::attester(Slot::new(1)),
             validators: Vec::new(),

@@ -6,51 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_qbft::{Message, MessageKind, Round, VoteWithProof};
-use hearth_types::{
-    AttestationData, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey,
-};
+use hearth_types::OperatorIndex;
 
-use crate::{Digest, Proof};
+use crate::{Digest, Equivocation, Proof};
 
 /// The maximum number of votes stored for one operator in one consensus instance. An honest
 /// operator sends a few each round.
 const MAX_VOTES_PER_OPERATOR: usize = 64;
-
-/// Two conflicting messages of one operator for one duty. Anyone with the public keys of the
-/// cluster lock can verify them.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Equivocation {
-    /// Two consensus votes of one type in one round. Their signatures are verified.
-    Votes {
-        /// First vote, as its author encoded and signed it.
-        first: Proof,
-        /// Second vote.
-        second: Proof,
-    },
-    /// Partial signatures of two attestations. **Not checked**: any peer can send invalid
-    /// signatures.
-    Partials {
-        /// The validator.
-        validator: ValidatorPubkey,
-        /// The signing share.
-        share: ShareIndex,
-        /// First attestation.
-        first: Box<SignedData>,
-        /// Second attestation.
-        second: Box<SignedData>,
-    },
-}
-
-/// An attestation and its alleged signature.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct SignedData {
-    /// The attestation data.
-    pub data: AttestationData,
-    /// Its signing root, for the fork of that slot.
-    pub root: SigningRoot,
-    /// The partial signature.
-    pub signature: SignatureBytes,
-}
 
 /// Detects conflicting votes in one consensus instance.
 #[derive(Debug, Default)]

@@ -10,7 +10,11 @@ use hearth_types::{
     ChainSpec, Epoch, ExecutionAddress, ForkName, Proposal, ProposerPreferences, Slot,
 };
 
-use crate::selection_gaps::was_online_for_proofs;
+use crate::was_online_for_proofs;
+
+/// How long after a fee recipient change other clients may still be unaware of it, in seconds.
+/// Charon asks Obol's API once a day, and operators copy its file by hand.
+pub const RECIPIENT_TRANSITION_S: u64 = 7 * 86_400;
 
 /// Whether the preferences for the block in slot `proposal` should have been published by `now`, as
 /// far as a node that has been online since `online_since` can tell.

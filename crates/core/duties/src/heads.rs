@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 
 use hearth_types::{ChainSpec, Root, Slot, UnixMillis};
 
-/// A beacon node counts as stalled after this many slots without a new head. That many empty slots
-/// in a row are rare.
-pub const STALLED_SLOTS: u64 = 5;
+use crate::STALLED_SLOTS;
+
 /// The number of heads that we remember, which covers most of an hour on mainnet.
 const MAX_HEADS: usize = 256;
 /// A block is early if it arrives at least a twelfth of a slot before attestations are due, so that

@@ -104,7 +104,7 @@ impl Inbox {
         let far_count = self.far_partial_counts.entry(from).or_default();
         let stored = self.partials.entry(duty).or_default().entry(from).or_default();
         for partial in set.partials {
-            let member = partial.message.member(partial.validator);
+            let member = DutyMember::from_message(partial.validator, &partial.message);
             if let Some(earlier) = stored.get_mut(&member) {
                 // Only proposer preferences may be replaced. Otherwise the first signature stays.
                 if duty.kind == DutyKind::ProposerPreferences {

@@ -48,55 +48,62 @@ mod collect;
 mod consensus_guard;
 mod drill;
 mod duty_event;
+mod duty_message;
 mod duty_progress;
 mod equivocation;
+mod equivocation_proof;
 mod failure_code;
 mod fee_rules;
 mod heads;
 mod inbox;
+mod leader_mismatch;
 mod message;
 mod pace;
 mod preference_conflicts;
+mod proposal_terms;
 mod protocol;
 mod schedule;
 mod selection_gaps;
 mod sign;
 mod signer_samples;
+mod value_checks;
 mod values;
 mod workflow;
 
 pub use agree::{Agreement, EarlyConsensus, Step};
 pub use beacon_port::{
     ActivationStatus, Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ProposalBasis,
-    RequestWithDeadline, SignedDuty, ValidatorRecord,
+    RequestWithDeadline, STALLED_SLOTS, SignedDuty, ValidatorRecord,
 };
 pub use client::{
     ClientSignature, ClientSigned, ClientWork, DutyPart, OfferOutcome, OwnShares, SignatureRequest,
     is_partial_proof, is_valid_early_signature,
 };
-pub use cluster::{Cluster, ClusterValidator, RECIPIENT_TRANSITION_S};
+pub use cluster::{Cluster, ClusterValidator};
 pub use consensus_guard::{CheckedDraft, ConsensusGuard, SendDenied};
 pub use drill::{DRILL_MS, Drill, DrillEnd};
 pub use duty_event::{DutyEvent, ExitStage, Failure, Stage};
-pub use equivocation::{Equivocation, SignedData};
+pub use duty_message::DutyMessage;
+pub use equivocation_proof::{Equivocation, Proof, SignedData};
 pub use failure_code::FailureCode;
 pub use fee_rules::{
-    GasLimitFollower, GasLimits, are_gas_variants, are_preferences_overdue, visible_fee_recipient,
-    with_gas_limit,
+    GasLimitFollower, GasLimits, RECIPIENT_TRANSITION_S, are_gas_variants, are_preferences_overdue,
+    visible_fee_recipient, with_gas_limit,
 };
-pub use heads::STALLED_SLOTS;
 pub use hearth_qbft::{Arming, Round, Timer};
+pub use leader_mismatch::LeaderMismatchPolicy;
 pub use message::{
-    ConsensusDraft, ConsensusMessage, DecisionProof, Digest, DutyMessage, Partial, PartialSet,
-    PeerSignature, Proof, Value,
+    ConsensusDraft, ConsensusMessage, DecisionProof, Digest, Partial, PartialSet, PeerSignature,
+    Value,
 };
 pub use preference_conflicts::PreferenceConflicts;
+pub use proposal_terms::ProposalTerms;
 pub use protocol::{AgreedAttestation, AgreedValue, DutyProtocol, MalformedValue};
-pub use schedule::Schedule;
-pub use sign::{NoSignature, Signable, UnsignableMessage, signable};
+pub use schedule::{Schedule, SlotAttesters, was_online_for_proofs};
+pub use sign::{NoSignature, Signable, UnsignableMessage, signable, validate_attestation};
 pub use signer_samples::SignerSamples;
 pub use values::Values;
 pub use workflow::{
-    Alarm, CheckReply, CheckRequest, Combination, Input, LeaderMismatchPolicy, Objection, Output,
-    ProposalTerms, SignReply, SignRequest, Workflow,
+    Alarm, CheckReply, CheckRequest, Combination, Input, Objection, Output, SignReply, SignRequest,
+    Workflow,
 };

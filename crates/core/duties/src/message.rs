@@ -7,20 +7,13 @@
 use std::sync::Arc;
 
 use hearth_qbft::{Message, UnsignedMessage};
-use hearth_types::{
-    AggregateAndProof, AttestationData, BuilderAuth, CommitteeIndex, ContributionAndProof, Duty,
-    Epoch, PayloadStatus, Proposal, ProposerPreferences, Root, ShareIndex, SignatureBytes, Slot,
-    ValidatorIndex, ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
-};
+use hearth_types::{ChainSpec, Duty, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey};
+
+use crate::{DutyMessage, Proof, UnsignableMessage, are_gas_variants, signable};
 
 /// Hash that identifies a value in consensus.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Digest(pub [u8; 32]);
-
-/// A signed consensus vote, in the exact bytes that its author encoded. When a vote is quoted to
-/// justify another message, these bytes are passed on unchanged.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Proof(pub Arc<[u8]>);
 
 /// A value to agree on, in the form in which it is hashed.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -80,81 +73,6 @@ pub struct ConsensusDraft {
     pub values: Vec<Value>,
 }
 
-/// The message that a validator signs for a duty, with the extra data needed to submit it.
-///
-/// The `validator_index` and `committee_index` fields are such extra data. The signature doesn't
-/// cover them, unless the signed message itself contains the index.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum DutyMessage {
-    /// An attestation.
-    Attestation {
-        /// The attestation data.
-        data: AttestationData,
-        /// The validator's committee.
-        committee_index: CommitteeIndex,
-        /// The validator.
-        validator_index: ValidatorIndex,
-    },
-    /// A block.
-    Block(Arc<Proposal>),
-    /// The execution payload envelope of an agreed block.
-    Payload {
-        /// The slot.
-        slot: Slot,
-        /// Root of the envelope.
-        root: Root,
-    },
-    /// A payload attestation.
-    PayloadAttestation {
-        /// The status of the payload.
-        status: PayloadStatus,
-        /// The validator.
-        validator_index: ValidatorIndex,
-    },
-    /// Preferences of a slot's proposer for builders.
-    Preferences(ProposerPreferences),
-    /// The authentication that a slot's proposer signs for its requests to one builder.
-    BuilderAuth(BuilderAuth),
-    /// A validator registration for builders.
-    Registration(ValidatorRegistration),
-    /// A RANDAO reveal.
-    Randao {
-        /// The epoch of the proposal.
-        epoch: Epoch,
-    },
-    /// A selection proof, which decides whether an attester also aggregates.
-    Selection {
-        /// The slot in which the validator attests.
-        slot: Slot,
-        /// The validator.
-        validator_index: ValidatorIndex,
-    },
-    /// An aggregate with its selection proof.
-    Aggregate(Arc<AggregateAndProof>),
-    /// A sync committee message.
-    SyncMessage {
-        /// The slot.
-        slot: Slot,
-        /// The head.
-        beacon_block_root: Root,
-        /// The validator.
-        validator_index: ValidatorIndex,
-    },
-    /// A selection proof for sync committee aggregators.
-    SyncSelection {
-        /// The slot.
-        slot: Slot,
-        /// The subcommittee, `0..4`.
-        subcommittee_index: u64,
-        /// The validator.
-        validator_index: ValidatorIndex,
-    },
-    /// A sync committee contribution with its selection proof.
-    Contribution(Arc<ContributionAndProof>),
-    /// A voluntary exit.
-    Exit(VoluntaryExit),
-}
-
 /// One operator's partial signature of one validator's message.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Partial {
@@ -191,27 +109,34 @@ impl DutyMember {
     pub(crate) const fn from_validator(validator: ValidatorPubkey) -> Self {
         Self { validator, subcommittee: 0 }
     }
-}
 
-impl DutyMessage {
-    /// Whether both are proposer preferences, and the same apart from their gas limits.
-    pub(crate) fn is_gas_variant_of(&self, other: &Self) -> bool {
-        match (self, other) {
-            (Self::Preferences(one), Self::Preferences(other)) => {
-                crate::are_gas_variants(*one, *other)
-            }
-            _ => false,
-        }
-    }
-
-    /// The member for which `validator` signs this message.
-    pub(crate) fn member(&self, validator: ValidatorPubkey) -> DutyMember {
-        let subcommittee = match self {
-            Self::SyncSelection { subcommittee_index, .. } => *subcommittee_index,
-            Self::Contribution(with_proof) => with_proof.contribution.subcommittee_index,
-            Self::BuilderAuth(auth) => auth.builder(),
+    /// The member for which `validator` signs `message`.
+    pub(crate) fn from_message(validator: ValidatorPubkey, message: &DutyMessage) -> Self {
+        let subcommittee = match message {
+            DutyMessage::SyncSelection { subcommittee_index, .. } => *subcommittee_index,
+            DutyMessage::Contribution(with_proof) => with_proof.contribution.subcommittee_index,
+            DutyMessage::BuilderAuth(auth) => auth.builder(),
             _ => 0,
         };
-        DutyMember { validator, subcommittee }
+        Self { validator, subcommittee }
     }
+}
+
+/// Whether both are proposer preferences, and the same apart from their gas limits.
+pub(crate) fn are_gas_variant_messages(one: &DutyMessage, other: &DutyMessage) -> bool {
+    match (one, other) {
+        (DutyMessage::Preferences(one), DutyMessage::Preferences(other)) => {
+            are_gas_variants(*one, *other)
+        }
+        _ => false,
+    }
+}
+
+/// Signing root of `message`. Errors: the message does not fit the duty.
+pub(crate) fn signing_root(
+    spec: &ChainSpec,
+    duty: Duty,
+    message: &DutyMessage,
+) -> Result<SigningRoot, UnsignableMessage> {
+    signable(spec, duty, message)?.root(spec)
 }

@@ -15,7 +15,7 @@ use hearth_types::{
 use crate::{BeaconRequest, BeaconResponse, ValidatorRecord};
 
 /// Attesters of one slot, by group public key.
-pub(crate) type SlotAttesters = BTreeMap<ValidatorPubkey, AttesterDuty>;
+pub type SlotAttesters = BTreeMap<ValidatorPubkey, AttesterDuty>;
 
 /// Members of the sync committee, by group public key.
 pub(crate) type SyncMembers = BTreeMap<ValidatorPubkey, SyncDuty>;
@@ -323,7 +323,7 @@ impl Schedule {
     }
 
     /// Whether the attesters of `epoch` are known.
-    pub(crate) fn has_attester_duties(&self, epoch: Epoch) -> bool {
+    pub fn has_attester_duties(&self, epoch: Epoch) -> bool {
         self.received_lists.contains(&(epoch, DutyList::Attesters))
     }
 
@@ -387,4 +387,11 @@ impl Schedule {
         self.received_lists.retain(|(list_epoch, _)| *list_epoch >= epoch);
         self.incomplete_attester_epochs = self.incomplete_attester_epochs.split_off(&epoch);
     }
+}
+
+/// Whether a node that is online from epoch `since` on receives the selection proofs of `epoch`.
+/// Peers send them once and ahead of time, so a node that starts in epoch 10 can only count on
+/// those of epoch 12 and later.
+pub fn was_online_for_proofs(since: Epoch, epoch: Epoch) -> bool {
+    epoch > since.saturating_add(1)
 }

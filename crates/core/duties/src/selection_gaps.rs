@@ -7,12 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_types::{Epoch, ShareIndex};
 
-/// Whether a node that is online from epoch `since` on receives the selection proofs of `epoch`.
-/// Peers send them once and ahead of time, so a node that starts in epoch 10 can only count on
-/// those of epoch 12 and later.
-pub(crate) fn was_online_for_proofs(since: Epoch, epoch: Epoch) -> bool {
-    epoch > since.saturating_add(1)
-}
+use crate::was_online_for_proofs;
 
 /// Tracks the operators that attest without sending selection proofs. Each map has at most one
 /// entry for each operator.

@@ -39,20 +39,18 @@ use hearth_types::{
 };
 use payload::EnvelopeRequests;
 use preferences::ProposalPreferences;
-pub use preferences::ProposalTerms;
-use serde::Deserialize;
 
 use crate::heads::Heads;
 use crate::inbox::Inbox;
 use crate::message::DutyMember;
 use crate::pace::DecisionPace;
-use crate::schedule::Schedule;
 use crate::selection_gaps::SelectionGaps;
-use crate::sign::{PaymentRules, Signable};
+use crate::value_checks::PaymentRules;
 use crate::{
     BeaconRequest, BeaconResponse, ClientSigned, Cluster, ConsensusDraft, ConsensusMessage,
-    DecisionProof, DutyEvent, DutyMessage, DutyProtocol, NoSignature, PartialSet, PeerSignature,
-    RequestWithDeadline, SignerSamples, Timer,
+    DecisionProof, DutyEvent, DutyMessage, DutyProtocol, LeaderMismatchPolicy, NoSignature,
+    PartialSet, PeerSignature, ProposalTerms, RequestWithDeadline, Schedule, Signable,
+    SignerSamples, Timer,
 };
 
 /// How many begun duties are remembered. An hour has fewer than this, even with nine in each slot,
@@ -251,20 +249,6 @@ pub struct Objection {
     pub slashable: bool,
     /// The signer's reason.
     pub reason: String,
-}
-
-/// Policy for proposals whose source or target differs from our own beacon node's.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq)]
-#[serde(rename_all = "kebab-case")]
-pub enum LeaderMismatchPolicy {
-    /// Don't support the proposal with a PREPARE vote, and ask the beacon node again. If the chain
-    /// is split, one side is wrong.
-    #[default]
-    Refuse,
-    /// Support the proposal, so that the cluster attests to the chain that its leaders see. A
-    /// validator's first attestation after a start or a missed epoch is still treated as with
-    /// [`Self::Refuse`].
-    Follow,
 }
 
 /// Partial signatures to check and combine.

@@ -20,8 +20,7 @@ use crate::agree::{Agreement, needs_consensus};
 use crate::collect::Collection;
 use crate::duty_progress::DutyProgress;
 use crate::message::DutyMember;
-use crate::schedule::SlotAttesters;
-use crate::{Cluster, DutyMessage, DutyProtocol, PartialSet};
+use crate::{Cluster, DutyMessage, DutyProtocol, PartialSet, SlotAttesters};
 
 /// How long an aggregation duty waits for more selection proofs after the latest ones were
 /// completed. Some validator clients sign them just before the duty is due, and send those of each
@@ -153,7 +152,12 @@ impl<D: DutyProtocol> Workflow<D> {
                 let Some(proposer) = self.schedule.proposer(slot) else { return BTreeMap::new() };
                 self.builder_auth_messages(slot)
                     .into_iter()
-                    .map(|request| (request.member(proposer.pubkey), proposer.validator_index))
+                    .map(|request| {
+                        (
+                            DutyMember::from_message(proposer.pubkey, &request),
+                            proposer.validator_index,
+                        )
+                    })
                     .collect()
             }
             // Registrations are signed again in every epoch, because an operator that has restarted

@@ -17,9 +17,10 @@ use super::freshness::{end_first_round, heads_of};
 use super::{Alarm, Output, SignRequest, Workflow};
 use crate::agree::Step;
 use crate::message::DutyMember;
+use crate::value_checks::payment_violation;
 use crate::{
     AgreedValue, Arming, ConsensusMessage, DecisionProof, Digest, DutyEvent, DutyMessage,
-    DutyProtocol, Timer, Value, sign,
+    DutyProtocol, Timer, Value, signable,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -230,12 +231,8 @@ impl<D: DutyProtocol> Workflow<D> {
 
         // We refuse a block that breaks our payment rules even though it's decided. The operators
         // that decided it can sign it without us.
-        let violation = sign::payment_violation(
-            &self.spec,
-            &self.cluster,
-            self.payment_rules(duty.slot),
-            &agreed,
-        );
+        let violation =
+            payment_violation(&self.spec, &self.cluster, self.payment_rules(duty.slot), &agreed);
         let mut messages = Vec::new();
         for member in members {
             let omission_reason = || "the decided value omits this validator".to_owned();
@@ -321,7 +318,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let mut being_signed = Vec::new();
         let mut to_sign = Vec::new();
         for (validator, message) in messages {
-            match sign::signable(&self.spec, duty, &message) {
+            match signable(&self.spec, duty, &message) {
                 Ok(signable) => {
                     to_sign.push((validator, signable));
                     being_signed.push((validator, message));

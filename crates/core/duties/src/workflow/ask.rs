@@ -20,10 +20,11 @@ use super::preferences::ProposalPreferences;
 use super::proposal_check::ChainView;
 use super::{Output, Workflow};
 use crate::message::DutyMember;
-use crate::sign::PaymentRules;
+use crate::value_checks::{PaymentRules, payment_violation};
 use crate::{
     AgreedAttestation, AgreedValue, Announcement, Arming, BeaconFailure, BeaconRequest, DutyEvent,
-    DutyMessage, DutyProtocol, FailureCode, RequestWithDeadline, Round, Timer, sign,
+    DutyMessage, DutyProtocol, FailureCode, RequestWithDeadline, Round, Timer,
+    validate_attestation,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -109,11 +110,10 @@ impl<D: DutyProtocol> Workflow<D> {
     ) {
         let duty = Duty::attester(slot);
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        let data =
-            data.and_then(|data| match sign::validate_attestation(&self.spec, slot, &data) {
-                Ok(_) => Ok(data),
-                Err(error) => Err(BeaconFailure::Unusable(error.to_string())),
-            });
+        let data = data.and_then(|data| match validate_attestation(&self.spec, slot, &data) {
+            Ok(_) => Ok(data),
+            Err(error) => Err(BeaconFailure::Unusable(error.to_string())),
+        });
 
         match data {
             Ok(data) => {
@@ -302,7 +302,7 @@ impl<D: DutyProtocol> Workflow<D> {
 
         // Other operators' blocks may still pay the previous fee recipient, but ours may not.
         let rules = PaymentRules { allows_previous_recipient: false, ..self.payment_rules(slot) };
-        match sign::payment_violation(&self.spec, &self.cluster, rules, &value) {
+        match payment_violation(&self.spec, &self.cluster, rules, &value) {
             Some(violation) => Err(BeaconFailure::Unusable(violation)),
             None => Ok(proposal),
         }

@@ -21,7 +21,7 @@ use crate::duty_progress::DutyProgress;
 use crate::message::DutyMember;
 use crate::{
     BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, DutyProtocol, ExitStage, Partial,
-    PartialSet, RequestWithDeadline, SignedDuty, ValidatorRecord, sign,
+    PartialSet, RequestWithDeadline, SignedDuty, ValidatorRecord, signable,
 };
 
 /// The epoch that Obol clusters put in their exit messages. All operators must use the same one.
@@ -127,7 +127,7 @@ impl<D: DutyProtocol> Workflow<D> {
                 let Some(validator_index) = self.schedule.index_of(&key) else { continue };
                 let epoch = self.spec.epoch_of(duty.slot);
                 let message = DutyMessage::Exit(VoluntaryExit { epoch, validator_index });
-                let Ok(signable) = sign::signable(&self.spec, *duty, &message) else { continue };
+                let Ok(signable) = signable(&self.spec, *duty, &message) else { continue };
                 messages.push((key, signable));
                 being_signed.push((key, message));
             }

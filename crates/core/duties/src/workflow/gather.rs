@@ -16,7 +16,7 @@ use hearth_types::{
 use super::active_duty::{ActiveDuty, aggregation_prepared_by, is_signed_ahead, needs_submission};
 use super::{Alarm, Combination, Output, SignReply, Workflow};
 use crate::collect::{Combined, GroupSignature};
-use crate::message::DutyMember;
+use crate::message::{DutyMember, are_gas_variant_messages};
 use crate::{
     Announcement, BeaconRequest, ClientSigned, DutyEvent, DutyMessage, DutyProtocol, Partial,
     PartialSet,
@@ -79,7 +79,7 @@ impl<D: DutyProtocol> Workflow<D> {
                 *last = self.spec.epoch_of(duty.slot).max(*last);
             }
 
-            let subcommittee = message.member(validator).subcommittee;
+            let subcommittee = DutyMember::from_message(validator, &message).subcommittee;
             let partial = Partial { validator, share, message, signature };
             if active.collection.add_own(&self.spec, &self.cluster, partial.clone()).is_ok() {
                 by_subcommittee.entry(subcommittee).or_default().push(partial);
@@ -100,7 +100,7 @@ impl<D: DutyProtocol> Workflow<D> {
             // New preferences replace the earlier ones, except those that only differ in the gas
             // limit.
             active.partials_signed_ahead.retain(|set| {
-                set.partials.iter().all(|old| old.message.is_gas_variant_of(&new.message))
+                set.partials.iter().all(|old| are_gas_variant_messages(&old.message, &new.message))
             });
         }
         if is_signed_ahead(duty.kind) {

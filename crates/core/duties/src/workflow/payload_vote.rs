@@ -11,7 +11,7 @@
 use hearth_types::{Duty, DutyKind, PayloadStatus, Slot, UnixMillis};
 
 use super::{Alarm, Output, Workflow};
-use crate::{AgreedValue, BeaconFailure, DutyProtocol};
+use crate::{AgreedValue, BeaconFailure, BeaconRequest, DutyProtocol};
 
 /// How long to wait before asking a beacon node again whether the payload has arrived.
 const PAYLOAD_POLL_INTERVAL_MS: u64 = 500;
@@ -25,7 +25,7 @@ impl<D: DutyProtocol> Workflow<D> {
             .get(&duty)
             .is_some_and(|active| active.progress.has_contacted_beacon_node);
         if has_responded || now < self.spec.due(duty) {
-            let query = crate::BeaconRequest::PayloadStatus { slot: duty.slot };
+            let query = BeaconRequest::PayloadStatus { slot: duty.slot };
             self.request_within_slot(self.current_slot, query, out);
         } else {
             self.send_prepare_if_confirmed(now, duty, out);

@@ -11,9 +11,8 @@
 use std::collections::BTreeMap;
 
 use hearth_types::{
-    Builder, BuilderAuth, BuilderPreferences, Duty, DutyKind, ExecutionAddress, Gwei,
-    ProposerPreferences, Root, SignatureBytes, SignedBuilderRequestAuth, SignedObject, Slot,
-    UnixMillis, ValidatorPubkey, faulty_tolerated,
+    BuilderAuth, BuilderPreferences, Duty, DutyKind, ExecutionAddress, ProposerPreferences, Root,
+    SignatureBytes, SignedObject, Slot, UnixMillis, faulty_tolerated,
 };
 
 use super::active_duty::ActiveDuty;
@@ -30,51 +29,6 @@ const CHARON_GAS_LIMIT: u64 = 200_000_000;
 /// The gas limit to use if the network hasn't scheduled one, and the validator has no registration
 /// that sets one.
 const FALLBACK_GAS_LIMIT: u64 = 60_000_000;
-
-/// Settings of this operator for proposals from Gloas on.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct ProposalTerms {
-    /// Gas limit that the operators chose.
-    pub gas_limit: Option<u64>,
-    /// The builders to ask for bids. A builder is only asked if a threshold of operators list it.
-    pub builders: Vec<Builder>,
-    /// The largest part of a bid that may be a mere promise of payment, which the chain doesn't
-    /// enforce.
-    pub max_execution_payment: Gwei,
-}
-
-impl ProposalTerms {
-    /// The requests that a slot's proposer signs, one for each builder.
-    pub fn builder_requests(&self, slot: Slot) -> impl Iterator<Item = DutyMessage> {
-        self.builders
-            .iter()
-            .filter_map(move |builder| builder.request(slot).reduced())
-            .map(DutyMessage::BuilderAuth)
-    }
-
-    /// The builders that can be asked for a bid, because `signatures` has a group signature for
-    /// their request. A block never waits for the remaining builders.
-    pub fn builders_to_ask(
-        &self,
-        slot: Slot,
-        proposer_pubkey: ValidatorPubkey,
-        signatures: &BTreeMap<BuilderAuth, SignatureBytes>,
-    ) -> Vec<BuilderPreferences> {
-        let mut ready = Vec::new();
-        for builder in &self.builders {
-            let message = builder.request(slot);
-            let Some(auth) = message.reduced() else { continue };
-            let Some(&signature) = signatures.get(&auth) else { continue };
-            ready.push(BuilderPreferences {
-                proposer_pubkey,
-                url: builder.url.as_bytes().to_vec(),
-                auth: SignedBuilderRequestAuth { message, signature },
-                max_execution_payment: self.max_execution_payment,
-            });
-        }
-        ready
-    }
-}
 
 /// The preferences and builder requests that have been signed for one proposal.
 #[derive(Debug, Default)]

@@ -16,9 +16,11 @@ use hearth_types::{
 
 use super::active_duty::ActiveDuty;
 use super::{Alarm, CheckReply, CheckRequest, LeaderMismatchPolicy, Objection, Output, Workflow};
-use crate::sign::Signable;
+use crate::value_checks::{
+    describe_difference, payment_violation, signable_attestations, validity_objection,
+};
 use crate::{
-    AgreedValue, Arming, BeaconRequest, ConsensusDraft, DutyEvent, DutyProtocol, Timer, sign,
+    AgreedValue, Arming, BeaconRequest, ConsensusDraft, DutyEvent, DutyProtocol, Signable, Timer,
 };
 
 /// Delay before a beacon node that disagrees with the leader is asked again. It may be late by one
@@ -118,7 +120,7 @@ impl<D: DutyProtocol> Workflow<D> {
 
         // A value that is malformed or invalid counts as misbehavior.
         let proposed = proposed.and_then(|proposed| {
-            match sign::validity_objection(&self.spec, duty.slot, &self.cluster, &proposed) {
+            match validity_objection(&self.spec, duty.slot, &self.cluster, &proposed) {
                 Some(objection) => Err(objection),
                 None => Ok(proposed),
             }
@@ -160,7 +162,7 @@ impl<D: DutyProtocol> Workflow<D> {
         proposed: &AgreedValue,
     ) -> Option<String> {
         let rules = self.payment_rules(slot);
-        if let Some(reason) = sign::payment_violation(&self.spec, &self.cluster, rules, proposed) {
+        if let Some(reason) = payment_violation(&self.spec, &self.cluster, rules, proposed) {
             return Some(reason);
         }
         if let Some(reason) = self.wrong_slot_objection(slot, proposed) {
@@ -193,12 +195,8 @@ impl<D: DutyProtocol> Workflow<D> {
         let mut messages = Vec::new();
         match proposed {
             AgreedValue::Attestations(_) => {
-                messages = sign::signable_attestations(
-                    &self.spec,
-                    duty.slot,
-                    &active.attester_duties,
-                    proposed,
-                );
+                messages =
+                    signable_attestations(&self.spec, duty.slot, &active.attester_duties, proposed);
             }
             AgreedValue::Block(validator, proposal) => {
                 messages.push((*validator, Signable::Block(proposal.header)));
@@ -362,7 +360,7 @@ impl<D: DutyProtocol> Workflow<D> {
                         .attestations_to_match
                         .iter()
                         .find(|data| !have_same_checkpoints(&own, data));
-                    conflicting.map(|proposed| sign::describe_difference(&own, proposed))
+                    conflicting.map(|proposed| describe_difference(&own, proposed))
                 }
                 ChainView::Split => Some("our beacon nodes disagree".to_owned()),
             }

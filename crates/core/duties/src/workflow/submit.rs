@@ -17,11 +17,11 @@ use super::preferences::ProposalPreferences;
 use super::{LeaderMismatchPolicy, Output, Workflow};
 use crate::collect::{GroupSignature, SignatureCount};
 use crate::duty_progress::FailureContext;
-use crate::selection_gaps::was_online_for_proofs;
-use crate::sign::PaymentRules;
+use crate::value_checks::{PaymentRules, payment_violation};
 use crate::{
     AgreedValue, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, DutyProtocol, Failure,
-    FailureCode, RequestWithDeadline, SignedDuty, Stage, sign, visible_fee_recipient,
+    FailureCode, RequestWithDeadline, SignedDuty, Stage, visible_fee_recipient,
+    was_online_for_proofs,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -300,7 +300,7 @@ impl<D: DutyProtocol> Workflow<D> {
             ..self.payment_rules(duty.slot)
         };
         let value = AgreedValue::Block(validator, Arc::clone(agreed));
-        let violation = sign::payment_violation(&self.spec, &self.cluster, rules, &value);
+        let violation = payment_violation(&self.spec, &self.cluster, rules, &value);
         if violation.is_some() {
             Some(DutyEvent::WrongFeeRecipient { duty, paid, expected })
         } else {
