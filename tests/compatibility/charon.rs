@@ -8,13 +8,14 @@ use std::path::{Path, PathBuf};
 
 use hearth_crypto::Signature;
 use hearth_crypto::k1::NodeKey;
-use hearth_duties::{
-    Cluster, ConsensusDraft, ConsensusMessage, DutyMessage, DutyProtocol as _, Partial, Value,
-};
+use hearth_duties::DutyMessage;
 use hearth_obol::cluster::{DepositFile, Lock, deposit_files};
 use hearth_obol::infosync;
 use hearth_obol::wire::priority::{PriorityCodec, decode_result};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, PeerInfo, partial};
+use hearth_obol_duties::{
+    Cluster, ConsensusDraft, ConsensusMessage, DutyProtocol as _, Partial, Value,
+};
 use hearth_p2p::peer_id_of;
 use hearth_qbft::{MessageKind, UnsignedMessage};
 use hearth_testkit::operator;

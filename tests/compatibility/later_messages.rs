@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 
 use hearth_crypto::k1::NodePublicKey;
-use hearth_duties::DrillEnd;
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::about_note::{AboutNote, WakeAddress};
 use hearth_obol::wire::absence_note::{AbsenceNote, AbsenceReason, AbsenceStage, permission_note};
@@ -22,6 +21,7 @@ use hearth_obol::wire::seen_note::{SeenHour, SeenNote};
 use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_obol::wire::switch::{OldCluster, SignedSwitch, encode_switch_request, old_lock_in};
 use hearth_obol::wire::{ChainAccess, PeerInfo};
+use hearth_obol_duties::DrillEnd;
 use hearth_testkit::{chain_spec, operator};
 use hearth_types::{
     BeaconClients, Duty, DutyKind, Epoch, ExecutionAddress, ForkName, Gwei, LockHash,

@@ -14,11 +14,7 @@ use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_dkg::frost::{FrostParams, RoundOne};
 use hearth_dkg::pedersen::{Bundle, JustificationBundle, Run, Session, Step};
-use hearth_duties::{
-    AgreedAttestation, AgreedValue, CheckedDraft, Cluster, ClusterValidator, ConsensusDraft,
-    ConsensusGuard, DecisionProof, Digest, DutyMessage, DutyProtocol as _, Partial, PartialSet,
-    PeerSignature, Proof, Round, Value,
-};
+use hearth_duties::{DutyMessage, Proof, Round};
 use hearth_lobby::{
     Check, CheckKind, ClusterTerms, Invite, Kind, OrganizerReply, Outcome, ParticipantStatus,
     Refusal, Report, SeatSecret, SeatState,
@@ -35,6 +31,11 @@ use hearth_obol::wire::signing_history::{
 };
 use hearth_obol::wire::value::from_priority_result;
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, PeerInfo, partial};
+use hearth_obol_duties::{
+    AgreedAttestation, AgreedValue, CheckedDraft, Cluster, ClusterValidator, ConsensusDraft,
+    ConsensusGuard, DecisionProof, Digest, DutyProtocol as _, Partial, PartialSet, PeerSignature,
+    Value,
+};
 use hearth_qbft::{MessageKind, UnsignedMessage, Vote, VoteWithProof};
 use hearth_testkit::operator;
 use hearth_types::{

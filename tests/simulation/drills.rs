@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use hearth_duties::DrillEnd;
+use hearth_obol_duties::DrillEnd;
 use hearth_testkit::operator;
 use hearth_world::world::World;
 use rand::{RngExt, SeedableRng};

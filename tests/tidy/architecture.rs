@@ -80,6 +80,7 @@ const PURE: &[&str] = &[
     "hearth-shared-stake",
     "hearth-duties",
     "hearth-obol",
+    "hearth-obol-duties",
     "hearth-lobby",
     "hearth-ssv",
     "hearth-ssv-duties",
@@ -90,8 +91,14 @@ const PURE: &[&str] = &[
 const BLOCKING: &[&str] =
     &["hearth-files", "hearth-slashing", "hearth-signer", "hearth-home", "hearth-signer-process"];
 /// Crates that choose messages to sign, and sign them.
-const SIGNING: &[&str] =
-    &["hearth-qbft", "hearth-duties", "hearth-ssv-duties", "hearth-slashing", "hearth-signer"];
+const SIGNING: &[&str] = &[
+    "hearth-qbft",
+    "hearth-duties",
+    "hearth-obol-duties",
+    "hearth-ssv-duties",
+    "hearth-slashing",
+    "hearth-signer",
+];
 /// Paths by which code reaches notes of operators: their exchange, their kinds, and what is made
 /// from them.
 const NOTES: &[&str] =
@@ -329,7 +336,7 @@ fn forbidden_packages_are_not_reached_through_others() {
         BLOCKING.iter().map(|name| (*name, [NETWORK, of_obol, &["hearth-api"]].concat()));
     let signing = SIGNING.iter().map(|name| (*name, of_obol.to_vec()));
     let neutral = ["hearth-monitor", "hearth-runtime"]
-        .map(|name| (name, [of_obol, &["hearth-ssv", "libp2p"]].concat()));
+        .map(|name| (name, [of_obol, &["hearth-obol-duties", "hearth-ssv", "libp2p"]].concat()));
     let others = [
         // No process has both keys and a web engine.
         ("hearth-app", KEYS.to_vec()),
@@ -348,7 +355,7 @@ fn forbidden_packages_are_not_reached_through_others() {
         ("hearth-settings", vec!["hearth-api"]),
         ("hearth-cluster", vec!["hearth-api"]),
         // Tests of pure crates use it.
-        ("hearth-sim", vec!["hearth-obol", "hearth-ssv"]),
+        ("hearth-sim", vec!["hearth-obol", "hearth-obol-duties", "hearth-ssv"]),
     ];
     let mut closures = BTreeMap::new();
     for (name, forbidden) in pure.chain(blocking).chain(signing).chain(neutral).chain(others) {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use hearth_crypto::SecretKey;
-use hearth_duties::{Cluster, ClusterValidator, Digest, DutyProtocol, Value};
 use hearth_obol::wire::{DutyGater, ObolProtocol, partial};
+use hearth_obol_duties::{Cluster, ClusterValidator, Digest, DutyProtocol, Value};
 use hearth_types::{
     ChainSpec, Duty, DutyKind, OperatorIndex, Preset, Slot, Threshold, ValidatorPubkey,
 };

@@ -6,10 +6,10 @@ use std::sync::LazyLock;
 
 use hearth_crypto::SecretKey;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
-use hearth_duties::{Cluster, ClusterValidator};
 use hearth_obol::wire::partial::{self, PartialRejection};
 use hearth_obol::wire::priority::{PriorityCodec, calculate, decode_result};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, PeerInfo, proto_hash};
+use hearth_obol_duties::{Cluster, ClusterValidator};
 use hearth_types::{ChainSpec, OperatorIndex, Threshold, UnixMillis, ValidatorPubkey};
 
 use crate::duty::field;

@@ -106,6 +106,7 @@ const TABLE: &[Row] = &[
     everyday("hearth-dkg"),
     everyday("hearth-crypto"),
     everyday("hearth-qbft"),
+    everyday("hearth-obol-duties"),
     everyday("hearth-duties"),
     everyday("hearth-signer"),
     everyday("hearth-signer-process"),

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey, checksum_address};
-use hearth_duties::{Cluster, ClusterValidator};
 use hearth_home::folder::DataFolder;
 use hearth_home::key_shares::{KeySharesError, open_key_shares};
 use hearth_home::{DamagedFile, Installation, find_damaged};
 use hearth_model::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
 use hearth_obol::cluster::{UsableLock, cluster_words, matching_words};
+use hearth_obol_duties::{Cluster, ClusterValidator};
 use hearth_signer::Keyring;
 use hearth_signer::folder::{LoadError, LockedValidator};
 use hearth_slashing_data::ClusterKeys;

@@ -281,7 +281,7 @@ fn recombine(
 ) -> Result<Vec<SecretKey>, CombineError> {
     let need = lock.threshold();
     let none = BTreeMap::new();
-    let combined = |(number, keys): (usize, &hearth_duties::ClusterValidator)| {
+    let combined = |(number, keys): (usize, &hearth_obol_duties::ClusterValidator)| {
         let shares = shares.get(&ValidatorPubkey::new(keys.group.to_bytes())).unwrap_or(&none);
         if shares.len() < need.count() {
             return Err(CombineError::TooFew { number, have: shares.len(), need });

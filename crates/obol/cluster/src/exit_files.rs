@@ -14,11 +14,12 @@ use std::time::Duration;
 use hearth_beacon::{BeaconNodes, NodeUrl, block_on, connect_within};
 use hearth_crypto::threshold::recombine;
 use hearth_crypto::{PublicKey, Signature};
-use hearth_duties::{BeaconRequest, BeaconResponse, Cluster, RequestWithDeadline, SignedDuty};
+use hearth_duties::{BeaconRequest, BeaconResponse, RequestWithDeadline, SignedDuty};
 use hearth_files::read::read_json;
 use hearth_home::folder::{CHANGES, CLUSTERS, LOCK, home_of, sorted_entries};
 use hearth_home::key_shares::open_key_shares;
 use hearth_home::{Installation, clock};
+use hearth_obol_duties::Cluster;
 use hearth_signer::NonSlashableMessage;
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_types::{

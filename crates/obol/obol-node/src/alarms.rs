@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::time::Duration;
 
-use hearth_duties::Alarm;
+use hearth_obol_duties::Alarm;
 use hearth_types::UnixMillis;
 
 /// Longest sleep between two checks of the clock. A clock that was set forward, or a computer that

@@ -20,7 +20,6 @@ use std::time::Duration;
 use hearth_api::charter::{CharterChange, CharterForm, CharterReply, ReportReply, ReportRequest};
 use hearth_api::error::UiError;
 use hearth_api::text::plain;
-use hearth_duties::Cluster;
 use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
@@ -34,6 +33,7 @@ use hearth_obol::wire::charter_note::{
 use hearth_obol::wire::drill_note::DRILL_NOTE;
 use hearth_obol::wire::notes::{ExportedNote, Note};
 use hearth_obol::wire::seen_note::SEEN_NOTE;
+use hearth_obol_duties::Cluster;
 use hearth_runtime::sentence;
 use hearth_status::describe_charters;
 use hearth_status::{NodePresence, NodeProgram, OperatorPresence, PresenceWatch};

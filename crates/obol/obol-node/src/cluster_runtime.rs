@@ -18,11 +18,11 @@ use hearth_cluster::{
     ClusterMember, KeyGuard, PreviousCluster, Replacement, VerifyOptions, check_changes,
 };
 use hearth_crypto::PublicKey;
-use hearth_duties::Cluster;
 use hearth_files::state::check_needed;
 use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::status::{Membership, StatusEvent, StatusSender};
+use hearth_obol_duties::Cluster;
 use hearth_p2p::PeerConfig;
 use hearth_runtime::DriverError;
 use hearth_settings::keys::is_other_operator;

@@ -33,10 +33,7 @@ pub(crate) use consensus::Consensus;
 use drill::CurrentDrill;
 use hearth_beacon::BeaconNodes;
 use hearth_crypto::{Verified, complete_slot};
-use hearth_duties::{
-    Alarm, BeaconRequest, BeaconResponse, Combination, ConsensusDraft, ConsensusMessage, DutyEvent,
-    Input, Output, PartialSet, RequestWithDeadline, Workflow,
-};
+use hearth_duties::{BeaconRequest, BeaconResponse, DutyEvent, RequestWithDeadline};
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{
@@ -50,6 +47,9 @@ use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
 use hearth_obol::wire::{
     CONSENSUS_PROTOCOL, DutyGater, NEW_PARTIALS_PROTOCOL, ObolProtocol, PARTIALS_PROTOCOL, partial,
     partials_protocol,
+};
+use hearth_obol_duties::{
+    Alarm, Combination, ConsensusDraft, ConsensusMessage, Input, Output, PartialSet, Workflow,
 };
 use hearth_p2p::Event;
 use hearth_runtime::{DriverError, LoopMonitor, TaskMonitor};

@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use hearth_crypto::{PublicKey, Signature};
-use hearth_duties::{Cluster, Equivocation, SignedData};
+use hearth_duties::{Equivocation, SignedData};
 use hearth_files::write::replace_private;
 use hearth_obol::wire::notes::NoteContradiction;
+use hearth_obol_duties::Cluster;
 use hearth_types::{
     AttestationData, Duty, LockHash, OperatorIndex, ShareIndex, SigningRoot, ValidatorPubkey,
 };
@@ -196,7 +197,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use hearth_crypto::SecretKey;
-    use hearth_duties::{ClusterValidator, Proof as SignedVote};
+    use hearth_duties::Proof as SignedVote;
+    use hearth_obol_duties::ClusterValidator;
     use hearth_types::{Checkpoint, CommitteeIndex, Epoch, Root, Slot, Threshold};
 
     use super::*;

@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::exit::{ExitReply, ExitRequest};
-use hearth_duties::Input;
 use hearth_files::state::{EXITS, StateFile};
+use hearth_obol_duties::Input;
 use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::{Approved, ValidatorPubkey};

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_crypto::SecretKey;
-use hearth_duties::{Cluster, ClusterValidator, ValidatorRecord};
+use hearth_duties::ValidatorRecord;
+use hearth_obol_duties::{Cluster, ClusterValidator};
 use hearth_runtime::http_server::answer_all;
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root, ScheduledFork,

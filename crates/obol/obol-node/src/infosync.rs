@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
-use hearth_duties::{Cluster, ConsensusDraft, ConsensusMessage};
 use hearth_obol::infosync::{Alarm, Infosync, InfosyncResult, Input, Output, duty, own_topics};
 use hearth_obol::wire::priority::{PRIORITY_PROTOCOL, PriorityCodec, PriorityRejection};
 use hearth_obol::wire::{DutyGater, OutsideDutyWindow};
+use hearth_obol_duties::{Cluster, ConsensusDraft, ConsensusMessage};
 use hearth_p2p::{Bytes, Host, Reply, peer_id_of};
 use hearth_types::{ChainSpec, OperatorIndex, Slot, UnixMillis};
 use thiserror::Error;

@@ -2,8 +2,8 @@
 //!
 //! Each operator holds one share of every validator's key. For each duty, the operators agree on
 //! the data, sign it with their key shares, and combine a threshold of these partial signatures.
-//! [`hearth_duties::Workflow`] makes those decisions. This crate connects it to the network, the
-//! beacon nodes, the clock and the disk. It knows nothing about the program that hosts it: it
+//! [`hearth_obol_duties::Workflow`] makes those decisions. This crate connects it to the network,
+//! the beacon nodes, the clock and the disk. It knows nothing about the program that hosts it: it
 //! receives [`hearth_monitor::Services`], and reports what happens.
 //!
 //! Each cluster has a *signer*, which holds the key shares and the signing history (slashing

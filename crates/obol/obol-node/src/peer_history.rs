@@ -9,12 +9,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::{Cluster, PeerSignature, SignRequest};
 use hearth_obol::wire::ConsensusCodec;
 use hearth_obol::wire::signing_history::{
     RecalledMessage, SigningHistoryQuery, SigningHistoryReply, encode_decision,
     encode_peer_signatures, read_decision, read_peer_signatures,
 };
+use hearth_obol_duties::{Cluster, PeerSignature, SignRequest};
 use hearth_signer_process::{Decision, HexBytes, PeerHistory, ReadPeerHistory, read_peer_history};
 use hearth_slashing::{
     Agreements, PROOF_RETENTION_SLOTS, SignedAttestation, SignedBlock, SigningHistory, SlashingDb,

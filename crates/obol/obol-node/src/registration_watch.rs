@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use hearth_cluster::{FileState, RegistrationFile, RegistrationFileError};
-use hearth_duties::Input;
+use hearth_obol_duties::Input;
 use hearth_types::{SignedObject, ValidatorRegistration};
 use tokio::sync::mpsc;
 use tokio::time::sleep;

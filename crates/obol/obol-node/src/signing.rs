@@ -10,10 +10,8 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use hearth_crypto::{InvalidPoint, Signature};
-use hearth_duties::{
-    CheckReply, CheckRequest, DutyMessage, Input, NoSignature, Objection, SignReply, SignRequest,
-    Signable,
-};
+use hearth_duties::{DutyMessage, NoSignature, Signable};
+use hearth_obol_duties::{CheckReply, CheckRequest, Input, Objection, SignReply, SignRequest};
 use hearth_runtime::{DriverError, join_within};
 use hearth_signer::{NonSlashableMessage, Signer};
 use hearth_signer_process::{

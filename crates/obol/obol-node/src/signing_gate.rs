@@ -21,7 +21,7 @@ use hearth_beacon::{
     AttestationQuery, AttestationReport, BlockReadRequest, BlockReadResponse, BlockReadSchedule,
     SearchDepth,
 };
-use hearth_duties::Cluster;
+use hearth_obol_duties::Cluster;
 use hearth_runtime::quiet_time::is_quiet;
 use hearth_slashing::{
     Agreements, FenceUpdate, OpenedHistory, PeerStatement, SigningGate, SigningReadiness,

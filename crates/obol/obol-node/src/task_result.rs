@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use hearth_beacon::BlockReadResponse;
-use hearth_duties::{DrillEnd, Input};
+use hearth_obol_duties::{DrillEnd, Input};
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
 use hearth_slashing::{ImportError, PeerStatement};

@@ -32,11 +32,12 @@ use axum::{Json, Router};
 use hearth_api::secret::Secret;
 use hearth_beacon::BeaconNodes;
 use hearth_crypto::PublicKey;
-use hearth_duties::{
-    ClientSignature, ClientSigned, ClientWork, Cluster, DutyMessage, DutyPart, Input, NoSignature,
-    OfferOutcome, SignatureRequest, ValidatorRecord, is_valid_early_signature,
-};
+use hearth_duties::{DutyMessage, NoSignature, ValidatorRecord};
 use hearth_home::clock;
+use hearth_obol_duties::{
+    ClientSignature, ClientSigned, ClientWork, Cluster, DutyPart, Input, OfferOutcome,
+    SignatureRequest, is_valid_early_signature,
+};
 use hearth_runtime::TaskMonitor;
 use hearth_runtime::http_server::{self, Bounds, LARGEST_BODY};
 use hearth_signer_process::Refusal;

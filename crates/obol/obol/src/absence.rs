@@ -21,7 +21,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use hearth_duties::DRILL_MS;
+use hearth_obol_duties::DRILL_MS;
 use hearth_types::{Epoch, OperatorIndex, UnixMillis};
 
 pub use crate::wire::absence_note::{AbsenceId, AbsenceNote, AbsenceReason, AbsenceStage};

@@ -12,7 +12,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_duties::{
+use hearth_obol_duties::{
     Agreement, ConsensusDraft, ConsensusMessage, EarlyConsensus, Step, Timer, Values,
 };
 use hearth_qbft::Config;

@@ -1,8 +1,8 @@
 //! Hearth's HTTP client for the Beacon API, with failover across several beacon nodes. It also
 //! makes a few JSON-RPC calls to an execution client.
 //!
-//! Hearth's duty logic (`hearth-duties`) does no I/O. It describes what it needs from the chain as
-//! a [`BeaconRequest`](hearth_duties::BeaconRequest), and this crate carries that out against the
+//! Hearth's duty workflows do no I/O. Each describes what it needs from the chain as a
+//! [`BeaconRequest`](hearth_duties::BeaconRequest), and this crate carries that out against the
 //! beacon nodes that the node's owner has configured.
 //!
 //! - [`connect()`] waits for the first beacon node that responds, and reads the chain's parameters.

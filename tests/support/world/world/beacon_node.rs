@@ -1,6 +1,7 @@
 //! Responses of the simulated beacon nodes.
 
-use hearth_duties::{Input, RequestWithDeadline};
+use hearth_duties::RequestWithDeadline;
+use hearth_obol_duties::Input;
 use hearth_sim::chain::ChainView;
 use hearth_types::Slot;
 use rand::RngExt as _;

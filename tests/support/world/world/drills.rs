@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use hearth_duties::{Drill, DrillEnd, DutyEvent, Input, Output};
+use hearth_duties::DutyEvent;
+use hearth_obol_duties::{Drill, DrillEnd, Input, Output};
 use hearth_types::{ChainSpec, UnixMillis};
 
 use super::member::Member;

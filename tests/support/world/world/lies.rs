@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hearth_duties::{AgreedAttestation, AgreedValue, Cluster};
+use hearth_obol_duties::{AgreedAttestation, AgreedValue, Cluster};
 use hearth_types::{BlockHeader, ChainSpec, Proposal, Root, ValidatorPubkey};
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{SecretKey, threshold};
-use hearth_duties::{Cluster, ClusterValidator, LeaderMismatchPolicy};
+use hearth_duties::LeaderMismatchPolicy;
 use hearth_obol::wire::{ConsensusCodec, ObolProtocol};
+use hearth_obol_duties::{Cluster, ClusterValidator};
 use hearth_sim::chain::Chain;
 use hearth_testkit::Uplink;
 use hearth_types::{

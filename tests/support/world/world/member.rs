@@ -5,13 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{SecretKey, Verified};
 use hearth_duties::{
-    AgreedValue, BeaconResponse, CheckReply, CheckRequest, Cluster, ConsensusDraft, ConsensusGuard,
-    ConsensusMessage, Digest, DutyEvent, DutyProtocol as _, Input, LeaderMismatchPolicy,
-    NoSignature, Output, PartialSet, PeerSignature, Round, SignReply, SignRequest, Signable,
-    Workflow,
+    BeaconResponse, DutyEvent, LeaderMismatchPolicy, NoSignature, Round, Signable,
 };
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, partial};
+use hearth_obol_duties::{
+    AgreedValue, CheckReply, CheckRequest, Cluster, ConsensusDraft, ConsensusGuard,
+    ConsensusMessage, Digest, DutyProtocol as _, Input, Output, PartialSet, PeerSignature,
+    SignReply, SignRequest, Workflow,
+};
 use hearth_obol_node::peer_history::{HistoryVerifier, answer_history_query, proofs_to_store};
 use hearth_obol_node::signing_gate::{ClockReading, SigningGateScheduler};
 use hearth_qbft::MessageKind;

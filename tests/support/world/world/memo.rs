@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_crypto::{
     PartialOrigin, SlotJob, SlotOutcome, ValidatorPartials, Verified, complete_slot,
 };
-use hearth_duties::{ConsensusMessage, SignReply, SignRequest, Signable};
+use hearth_duties::Signable;
 use hearth_obol::wire::signing_history::SigningHistoryReply;
 use hearth_obol::wire::{ConsensusCodec, ConsensusRejection, DutyGater};
+use hearth_obol_duties::{ConsensusMessage, SignReply, SignRequest};
 use hearth_obol_node::peer_history::{HistoryVerifier, VerifiedReply, verify_history_reply};
 use hearth_types::{
     ChainSpec, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey,

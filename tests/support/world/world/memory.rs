@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_beacon::BlockReadResponse;
-use hearth_duties::Cluster;
+use hearth_obol_duties::Cluster;
 use hearth_obol_node::peer_history::VerifiedReply;
 use hearth_obol_node::signing_gate::{ClockReading, SigningGateScheduler};
 use hearth_sim::chain::Chain;

@@ -2,7 +2,8 @@
 //! state.
 
 use hearth_crypto::SecretKey;
-use hearth_duties::{CheckReply, CheckRequest, SignReply, SignRequest, Signable};
+use hearth_duties::Signable;
+use hearth_obol_duties::{CheckReply, CheckRequest, SignReply, SignRequest};
 use hearth_obol_node::{check_request, sign_request};
 use hearth_signer::{Keyring, Signer};
 use hearth_slashing::{

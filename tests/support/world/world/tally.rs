@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::{ClusterValidator, DutyMessage, PartialSet};
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::{ClusterValidator, PartialSet};
 use hearth_sim::chain::{Chain, SlashableMessage};
 use hearth_types::{DutyKind, OperatorIndex, Slot, ValidatorIndex, ValidatorPubkey};
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use hearth_crypto::SecretKey;
-use hearth_duties::{
-    AgreedValue, Cluster, ConsensusDraft, DecisionProof, DutyMessage, DutyProtocol, PartialSet,
-    Round,
-};
+use hearth_duties::{DutyMessage, Round};
 use hearth_obol::wire::ObolProtocol;
 use hearth_obol::wire::signing_history::{SigningHistoryReply, encode_decision};
+use hearth_obol_duties::{
+    AgreedValue, Cluster, ConsensusDraft, DecisionProof, DutyProtocol, PartialSet,
+};
 use hearth_qbft::MessageKind;
 use hearth_types::{
     ChainSpec, Duty, OperatorIndex, Root, SignatureBytes, SigningRoot, ValidatorPubkey,

@@ -21,7 +21,7 @@ impl World {
 
     /// Panics with the seed if two operators decided one duty differently.
     pub fn assert_agreement(&self) {
-        let mut decided: BTreeMap<Duty, hearth_duties::Digest> = BTreeMap::new();
+        let mut decided: BTreeMap<Duty, hearth_obol_duties::Digest> = BTreeMap::new();
         for member in self.members.iter().filter(|member| member.is_honest()) {
             for (duty, value) in member.decisions() {
                 let first = decided.entry(duty).or_insert(value);

@@ -20,13 +20,13 @@ use hearth_api::drill::{DrillChoice, DrillKind, DrillReply, DrillView};
 use hearth_api::duty::DutyRecord;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::view::{ClusterView, NodeView};
-use hearth_duties::DrillEnd;
 use hearth_home::clock;
 use hearth_monitor::absences::turned_off;
 use hearth_obol::absence::{
     AbsenceId, AbsenceProgress, AbsenceReason, AbsenceRequest, AbsenceStage, KnownAbsence,
 };
 use hearth_obol::wire::drill_note::{DrillNote, DutyFigures};
+use hearth_obol_duties::DrillEnd;
 use hearth_status::{ClusterPresence, OperatorPresence};
 use hearth_text::text;
 use hearth_types::{ChainSpec, OperatorIndex, UnixMillis};

@@ -10,7 +10,7 @@ use hearth_api::alerts::Severity;
 use hearth_api::drill::DrillKind;
 use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
-use hearth_duties::DRILL_MS;
+use hearth_obol_duties::DRILL_MS;
 use hearth_text::text;
 
 /// How many drills an operator may run in 30 days, except on testnets.

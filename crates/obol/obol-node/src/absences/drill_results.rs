@@ -8,10 +8,10 @@ use std::ops::Range;
 
 use hearth_api::drill::{DrillEnd, DrillFigures, DrillKind, DrillReport, DrillResult};
 use hearth_api::duty::{DutyRecord, Mark};
-use hearth_duties::DrillEnd as End;
 use hearth_history::DutyHistory;
 use hearth_obol::absence::AbsenceId;
 use hearth_obol::wire::drill_note::DutyFigures;
+use hearth_obol_duties::DrillEnd as End;
 use hearth_status::ClusterPresence;
 use hearth_text::text;
 use hearth_types::{DutyKind, LockHash, OperatorIndex};

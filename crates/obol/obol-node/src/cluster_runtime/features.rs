@@ -11,10 +11,10 @@ use std::time::Duration;
 
 use hearth_api::feature::Feature;
 use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan, VerifyOptions};
-use hearth_duties::PartialSet;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::Services;
 use hearth_monitor::registrations::GuardedCluster;
+use hearth_obol_duties::PartialSet;
 use hearth_runtime::Tasks;
 use hearth_settings::Settings;
 use hearth_slashing_data::RunningHistory;

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use hearth_beacon::ChainEvent;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_cluster::{ClusterMember, KeyGuard, MAX_SWITCH_MS, PreviousCluster, RegistrationFile};
-use hearth_duties::{ConsensusGuard, Input, Workflow};
 use hearth_home::folder::DataFolder;
 use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::Services;
@@ -23,6 +22,7 @@ use hearth_obol::wire::{
     CONSENSUS_FRAME_BYTES, CONSENSUS_PROTOCOL, ConsensusCodec, DutyGater, NEW_PARTIALS_PROTOCOL,
     ObolProtocol, PARTIALS_PROTOCOL, partials_frame_bytes,
 };
+use hearth_obol_duties::{ConsensusGuard, Input, Workflow};
 use hearth_p2p::{HostConfig, Pattern, PeerConfig, Protocol};
 use hearth_runtime::{DriverError, TaskMonitor, Tasks};
 use hearth_settings::SettingsHandle;

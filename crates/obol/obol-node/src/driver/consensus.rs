@@ -5,8 +5,8 @@
 
 use hearth_crypto::Verified;
 use hearth_crypto::k1::NodeKey;
-use hearth_duties::{ConsensusDraft, ConsensusGuard, ConsensusMessage};
 use hearth_obol::wire::ConsensusCodec;
+use hearth_obol_duties::{ConsensusDraft, ConsensusGuard, ConsensusMessage};
 
 /// What the event loop needs to take part in consensus.
 pub(crate) struct Consensus {

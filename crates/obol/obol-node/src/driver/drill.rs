@@ -4,8 +4,9 @@
 //! `crate::absences` gets the other operators' agreement, and then sends the [`DrillOrder`].
 //! [`Drill`] has the rules for when a drill ends.
 
-use hearth_duties::{Drill, DrillEnd, DutyEvent, Input};
+use hearth_duties::DutyEvent;
 use hearth_home::clock;
+use hearth_obol_duties::{Drill, DrillEnd, Input};
 use hearth_types::{OperatorIndex, UnixMillis};
 use tokio::sync::watch;
 

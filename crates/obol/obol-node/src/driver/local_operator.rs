@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hearth_crypto::k1::NodeKey;
-use hearth_duties::Cluster;
+use hearth_obol_duties::Cluster;
 use hearth_types::{ExecutionAddress, LockHash, OperatorIndex, ValidatorPubkey};
 
 /// This operator, with its node key, its cluster and its peers.
@@ -62,7 +62,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use hearth_crypto::SecretKey;
-    use hearth_duties::ClusterValidator;
+    use hearth_obol_duties::ClusterValidator;
     use hearth_types::Threshold;
 
     use super::*;

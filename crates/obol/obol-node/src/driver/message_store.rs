@@ -4,8 +4,8 @@
 use std::path::PathBuf;
 
 use hearth_cluster::RegistrationFile;
-use hearth_duties::PartialSet;
 use hearth_obol::wire::partial;
+use hearth_obol_duties::PartialSet;
 use hearth_types::{ChainSpec, OperatorIndex, SignedObject, ValidatorRegistration};
 use tokio::sync::mpsc;
 use tokio_util::task::TaskTracker;

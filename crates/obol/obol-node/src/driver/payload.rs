@@ -1,8 +1,8 @@
 //! Gets the whole envelope of a decided block to this operator's validator client, and to the peers
 //! that ask for it. Consensus only carries the envelope's short form.
 
-use hearth_duties::Input;
 use hearth_obol::wire::payload_exchange::{PAYLOAD_PROTOCOL, PayloadMessage};
+use hearth_obol_duties::Input;
 use hearth_types::{OperatorIndex, Proposal, Slot};
 
 use super::Driver;

@@ -4,8 +4,9 @@
 //! (slashing protection database). If an external validator client holds the key shares, the signer
 //! only checks and records the messages, and the client signs them.
 
-use hearth_duties::{Input, NoSignature, SignReply, SignRequest};
+use hearth_duties::NoSignature;
 use hearth_home::clock;
+use hearth_obol_duties::{Input, SignReply, SignRequest};
 use hearth_runtime::DriverError;
 use hearth_text::text;
 use hearth_types::{Duty, DutyKind};

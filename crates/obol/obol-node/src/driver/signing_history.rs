@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 
-use hearth_duties::PeerSignature;
 use hearth_home::clock;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
+use hearth_obol_duties::PeerSignature;
 use hearth_p2p::{Reply, SendError};
 use hearth_signer_process::{HexBytes, RecoverSignatures, StorePeerSignatures};
 use hearth_slashing::{Agreements, PeerStatement};

@@ -7,9 +7,9 @@ use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use hearth_duties::{Cluster, PartialSet};
 use hearth_files::write::{parent, sync_folder};
 use hearth_obol::wire::{DutyGater, partial};
+use hearth_obol_duties::{Cluster, PartialSet};
 use hearth_types::{OperatorIndex, ShareIndex};
 
 /// Name of the file in a cluster's folder.
@@ -83,7 +83,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use hearth_crypto::SecretKey;
-    use hearth_duties::{ClusterValidator, DutyMessage, Partial};
+    use hearth_duties::DutyMessage;
+    use hearth_obol_duties::{ClusterValidator, Partial};
     use hearth_testkit::chain_spec;
     use hearth_types::{
         Duty, DutyKind, Epoch, ForkName, SignatureBytes, Slot, Threshold, UnixMillis,

@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 
 use hearth_beacon::{RedactedUrl, WebService};
 use hearth_crypto::Signature;
-use hearth_duties::{DutyMessage, Input, Partial, PartialSet};
+use hearth_duties::DutyMessage;
 use hearth_obol::cluster::read_collected_exit;
+use hearth_obol_duties::{Input, Partial, PartialSet};
 use hearth_types::{Epoch, NonSlashableMessage, ShareIndex, SignedObject, ValidatorPubkey};
 use tokio::sync::mpsc;
 

@@ -11,9 +11,9 @@ use std::time::Duration;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_beacon::WebService;
 use hearth_cluster::RegistrationFile;
-use hearth_duties::ClusterValidator;
 use hearth_home::clock;
 use hearth_obol::cluster::{CollectedPartials, DEFAULT_GAS_LIMIT, read_collected_registrations};
+use hearth_obol_duties::ClusterValidator;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::{

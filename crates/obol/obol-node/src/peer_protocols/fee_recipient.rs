@@ -14,7 +14,6 @@ use hearth_api::error::UiError;
 use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply};
 use hearth_cluster::{OldGeneration, PreviousCluster, StoredPlan};
 use hearth_crypto::k1::checksum_address;
-use hearth_duties::{Cluster, Input};
 use hearth_files::state::{AGREED_FEES, EARLIER_FEES, StateFile};
 use hearth_home::clock;
 use hearth_monitor::status::ViewPart;
@@ -22,6 +21,7 @@ use hearth_obol::wire::fee_recipient::{
     FEES_FRAME_BYTES, FEES_PROTOCOL, FeeRecipientVotes, NotWithdrawn, ProposedFeeRecipient,
 };
 use hearth_obol::wire::switch::OldCluster;
+use hearth_obol_duties::{Cluster, Input};
 use hearth_p2p::Reply;
 use hearth_runtime::{StoredFile, not_stored, sentence};
 use hearth_text::text;

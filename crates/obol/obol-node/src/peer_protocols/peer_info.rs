@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use hearth_api::publish::Watcher;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
-use hearth_duties::Input;
 use hearth_home::clock;
 use hearth_monitor::NodeEvent;
 use hearth_monitor::status::{ClusterEvent, ClusterStatusSender, OwnChain};
@@ -27,6 +26,7 @@ use hearth_obol::wire::{
     CLIENT_NAME, ChainAccess, IdleReport, PEERINFO_FRAME_BYTES, PEERINFO_PROTOCOL, PeerInfo,
     PeerInfoRejection, announced_version,
 };
+use hearth_obol_duties::Input;
 use hearth_p2p::Reply;
 use hearth_text::text;
 use hearth_types::{ChainSpec, ForkName, LockHash, OperatorIndex, UnixMillis};

@@ -3,7 +3,7 @@
 //! Charon does not store its consensus votes. After a restart it begins the slot's duties again,
 //! and its new votes may differ from the earlier ones. So a Charon operator is only accused of
 //! equivocation if its peerinfo message shows that it has been running since before that slot. A
-//! Hearth node never votes twice ([`hearth_duties::ConsensusGuard`]).
+//! Hearth node never votes twice ([`hearth_obol_duties::ConsensusGuard`]).
 //!
 //! Source: obol-duties.md 5.8.
 

@@ -13,7 +13,8 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use hearth_duties::{ClientSignature, ClientWork, DutyMessage, DutyPart, is_partial_proof};
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::{ClientSignature, ClientWork, DutyPart, is_partial_proof};
 use hearth_types::{
     AggregateAndProof, CommitteeIndex, ContributionAndProof, Duty, DutyKind, ForkName, Proposal,
     SignatureBytes, SignedObject, SingleAttestation, Slot, SyncCommitteeMessage, ValidatorIndex,

@@ -14,7 +14,8 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use hearth_duties::{ClientSignature, DutyMessage, DutyPart};
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::{ClientSignature, DutyPart};
 use hearth_types::{
     BuilderPreferences, Duty, DutyKind, PayloadAttestationMessage, ProposerPreferences, Root,
     SignatureBytes, SignedExecutionPayloadEnvelope, SignedProposerPreferences, Slot,

@@ -7,7 +7,8 @@ use axum::body::{Bytes, to_bytes};
 use axum::extract::State;
 use axum::response::IntoResponse;
 use hearth_crypto::SecretKey;
-use hearth_duties::{Cluster, ClusterValidator, DutyMessage, Input};
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::{Cluster, ClusterValidator, Input};
 use hearth_types::{
     ChainSpec, Duty, DutyKind, Epoch, ForkName, ForkSchedule, ForkVersion, NonSlashableMessage,
     Preset, Root, ScheduledFork, SignatureBytes, Slot, Threshold, ValidatorPubkey,

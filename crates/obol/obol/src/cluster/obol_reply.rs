@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use hearth_crypto::{PublicKey, Signature, threshold};
-use hearth_duties::ClusterValidator;
+use hearth_obol_duties::ClusterValidator;
 use hearth_types::{
     DepositMessage, Epoch, ExecutionAddress, Gwei, OperatorIndex, ShareIndex, SigningRoot,
     Threshold, ValidatorIndex, ValidatorPubkey, ValidatorRegistration, VoluntaryExit,

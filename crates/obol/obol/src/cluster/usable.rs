@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use hearth_crypto::k1::NodePublicKey;
-use hearth_duties::{Cluster, ClusterValidator};
+use hearth_obol_duties::{Cluster, ClusterValidator};
 use hearth_types::{
     ForkVersion, LockHash, OperatorIndex, SignedObject, Threshold, ThresholdOutOfRange,
     ValidatorPubkey, ValidatorRegistration,

@@ -14,7 +14,7 @@ use hearth_crypto::batch::{Claims, all_interpolate, verify_batch};
 use hearth_crypto::k1::recover;
 use hearth_crypto::threshold::recombine_public;
 use hearth_crypto::{PublicKey, Signature};
-use hearth_duties::ClusterValidator;
+use hearth_obol_duties::ClusterValidator;
 use hearth_types::{
     ExecutionAddress, ForkVersion, Network, Networks, OperatorIndex, ShareIndex, SignatureBytes,
     SignedObject, SigningRoot, Threshold, ValidatorPubkey, ValidatorRegistration,

@@ -8,7 +8,8 @@
 //!
 //! Source: obol-duties.md 3.1 to 3.6.
 
-use hearth_duties::{AgreedAttestation, DutyMessage};
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::AgreedAttestation;
 use hearth_types::{
     AttestationData, AttesterDuty, CommitteeIndex, ForkName, SignatureBytes, ValidatorIndex,
 };

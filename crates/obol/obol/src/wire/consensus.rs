@@ -15,7 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::k1::{self, InvalidNodeSignature, NodeKey, NodePublicKey};
 use hearth_crypto::{Unverified, Verified, Verify};
-use hearth_duties::{CheckedDraft, ConsensusDraft, ConsensusMessage, Digest, Proof, Round, Value};
+use hearth_duties::{Proof, Round};
+use hearth_obol_duties::{CheckedDraft, ConsensusDraft, ConsensusMessage, Digest, Value};
 use hearth_qbft::{Message, MessageKind, Vote, VoteWithProof};
 use hearth_types::{Duty, DutyKind, OperatorIndex, Slot};
 use prost::Message as _;

@@ -2,7 +2,7 @@
 //! with a failure: one operator stops signing, or disconnects its first beacon node. Each operator
 //! reports what its own node saw.
 
-use hearth_duties::DrillEnd;
+use hearth_obol_duties::DrillEnd;
 use hearth_types::{OperatorIndex, ShareIndex, UnixMillis};
 use prost::Message as _;
 

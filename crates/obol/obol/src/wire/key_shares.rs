@@ -5,7 +5,7 @@
 //! protocol is specific to Hearth, and Charon does not support it.
 
 use hearth_crypto::{PublicKey, Signature};
-use hearth_duties::{Cluster, ClusterValidator};
+use hearth_obol_duties::{Cluster, ClusterValidator};
 use hearth_types::{
     ChainSpec, KeyShareProof, LockHash, NonSlashableMessage, OperatorIndex, Root, ShareIndex,
     ValidatorPubkey,

@@ -45,7 +45,7 @@ mod testing;
 pub mod timing;
 pub mod value;
 
-use hearth_duties::{AgreedValue, DutyProtocol, MalformedValue, Timer, Value};
+use hearth_obol_duties::{AgreedValue, DutyProtocol, MalformedValue, Timer, Value};
 use hearth_types::{ChainSpec, Duty, DutyKind, OperatorIndex, UnixMillis};
 
 pub use consensus::{ConsensusCodec, ConsensusRejection, DraftRejection, VoteRejection};

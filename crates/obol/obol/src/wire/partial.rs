@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_duties::{Cluster, Partial, PartialSet};
+use hearth_obol_duties::{Cluster, Partial, PartialSet};
 use hearth_types::{
     ChainSpec, CommitteeIndex, Duty, DutyKind, ForkName, Proposal, ShareIndex, Slot, UnknownFork,
     ValidatorPubkey,

@@ -8,7 +8,8 @@
 
 use std::sync::Arc;
 
-use hearth_duties::{DutyMessage, Partial};
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::Partial;
 use hearth_types::{
     AggregateAndProof, BuilderAuth, ChainSpec, ContributionAndProof, Duty, DutyKind, Epoch,
     ForkName, PayloadAttestationMessage, Root, SYNC_SUBCOMMITTEES, ShareIndex, SignatureBytes,

@@ -12,8 +12,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_crypto::Signature;
-use hearth_duties::{
-    AgreedAttestation, AgreedValue, Cluster, DecisionProof, DutyMessage, PeerSignature, Value,
+use hearth_duties::DutyMessage;
+use hearth_obol_duties::{
+    AgreedAttestation, AgreedValue, Cluster, DecisionProof, PeerSignature, Value,
 };
 use hearth_types::{
     AttestationData, BlockHeader, ChainSpec, Duty, DutyKind, Quorum, ShareIndex, SigningRoot, Slot,
@@ -316,7 +317,8 @@ impl SigningHistoryReply {
 mod tests {
     use hearth_crypto::k1::NodeKey;
     use hearth_crypto::{SecretKey, threshold};
-    use hearth_duties::{ClusterValidator, Digest, Proof, Round};
+    use hearth_duties::{Proof, Round};
+    use hearth_obol_duties::{ClusterValidator, Digest};
     use hearth_qbft::{MessageKind, Vote as QbftVote};
     use hearth_types::{CommitteeIndex, OperatorIndex, Threshold, ValidatorIndex};
     use rand::SeedableRng;

@@ -3,7 +3,7 @@
 //!
 //! Times are whole milliseconds. Fractions of a slot are rounded down.
 
-use hearth_duties::{Arming, Timer};
+use hearth_obol_duties::{Arming, Timer};
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, OperatorIndex, UnixMillis};
 use thiserror::Error;
 

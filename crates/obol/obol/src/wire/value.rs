@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hearth_duties::{AgreedValue, Digest, MalformedValue, Value};
+use hearth_obol_duties::{AgreedValue, Digest, MalformedValue, Value};
 use hearth_types::{
     AggregatedAttestation, ChainSpec, Duty, DutyKind, ForkName, Proposal, SYNC_SUBCOMMITTEES,
     SyncContribution, ValidatorPubkey,

@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use hearth_crypto::Verified;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
-use hearth_duties::{
-    AgreedAttestation, AgreedValue, CheckedDraft, ConsensusDraft, ConsensusGuard, ConsensusMessage,
-    Digest, DutyProtocol as _, Proof, Round, Value,
-};
+use hearth_duties::{Proof, Round};
 use hearth_obol::wire::value::ValueRejection;
 use hearth_obol::wire::{
     ConsensusCodec, ConsensusRejection, DraftRejection, DutyGater, ObolProtocol, OutsideDutyWindow,
     VoteRejection, proto_hash,
+};
+use hearth_obol_duties::{
+    AgreedAttestation, AgreedValue, CheckedDraft, ConsensusDraft, ConsensusGuard, ConsensusMessage,
+    Digest, DutyProtocol as _, Value,
 };
 use hearth_qbft::{MessageKind, UnsignedMessage, Vote, VoteWithProof};
 use hearth_testkit::operator;

@@ -1,8 +1,9 @@
 //! Obol's forms for the duties of Gloas.
 
-use hearth_duties::{AgreedValue, DutyMessage, Partial, PartialSet};
+use hearth_duties::DutyMessage;
 use hearth_obol::wire::partial::{self, PartialRejection};
 use hearth_obol::wire::{DutyGater, value};
+use hearth_obol_duties::{AgreedValue, Partial, PartialSet};
 use hearth_testkit::{chain_spec, operator};
 use hearth_types::{
     ChainSpec, Duty, DutyKind, ForkName, PayloadAttestationMessage, Preset, Proposal,

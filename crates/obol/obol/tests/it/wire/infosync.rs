@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use hearth_crypto::k1::NodeKey;
-use hearth_duties::ConsensusGuard;
 use hearth_obol::infosync::{
     Alarm, Infosync, InfosyncResult, Input, Output, accepts_builder_blocks, duty, own_topics,
     reads_several_contributions,
 };
 use hearth_obol::wire::priority::{PriorityCodec, SignedPreferences};
 use hearth_obol::wire::{ConsensusCodec, DutyGater};
+use hearth_obol_duties::ConsensusGuard;
 use hearth_types::{OperatorIndex, Slot, Threshold, UnixMillis};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;

@@ -1,12 +1,13 @@
 //! Tests of messages with partial signatures.
 
 use hearth_crypto::SecretKey;
-use hearth_duties::{Cluster, ClusterValidator, DutyMessage, Partial, PartialSet};
+use hearth_duties::DutyMessage;
 use hearth_obol::wire::partial::{self, EntryRejection, PartialRejection, SetRejection};
 use hearth_obol::wire::{
     DutyGater, Malformed, NEW_PARTIALS_PROTOCOL, OutsideDutyWindow, PARTIALS_PROTOCOL,
     partials_protocol,
 };
+use hearth_obol_duties::{Cluster, ClusterValidator, Partial, PartialSet};
 use hearth_types::{
     AttestationData, CommitteeIndex, Duty, DutyKind, Epoch, ForkName, OperatorIndex, ShareIndex,
     SignatureBytes, Slot, Threshold, UnknownFork, ValidatorIndex, ValidatorPubkey,

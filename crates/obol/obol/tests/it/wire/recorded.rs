@@ -9,10 +9,11 @@ use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
 use hearth_crypto::k1::NodeKey;
-use hearth_duties::{DutyMessage, Partial, PartialSet};
+use hearth_duties::DutyMessage;
 use hearth_obol::enr::Enr;
 use hearth_obol::wire::partial::{self, EntryRejection, PartialRejection};
 use hearth_obol::wire::{DutyGater, Malformed};
+use hearth_obol_duties::{Partial, PartialSet};
 use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, ChainSpec,
     CommitteeIndex, ContributionAndProof, Duty, DutyKind, Epoch, ForkName, ForkSchedule, Proposal,

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hearth_duties::{
+use hearth_obol::wire::ObolProtocol;
+use hearth_obol_duties::{
     AgreedAttestation, AgreedValue, Digest, DutyProtocol as _, MalformedValue, Value,
 };
-use hearth_obol::wire::ObolProtocol;
 use hearth_types::{
     AttestationData, AttesterDuty, Duty, DutyKind, Root, SignatureBytes, Slot, SyncContribution,
     ValidatorPubkey, Voters,
