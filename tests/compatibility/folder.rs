@@ -18,7 +18,7 @@ use hearth_sim::http::{Server, SharedChain, now};
 use hearth_testkit::command_in;
 use hearth_tests::{Running, free_ports, hearth, open_window, output_text};
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis,
+    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, HOUR_MS, Root, ScheduledFork, UnixMillis,
 };
 use rusqlite::Connection;
 use serde_json::Value;
@@ -39,7 +39,6 @@ const TESTNET: [&str; 8] = [
 ];
 /// So long that no duty ends while a test looks.
 const SLOT_MS: u64 = 60_000;
-const HOUR_MS: u64 = 3_600_000;
 
 /// Copies of the recorded files, for programs that write next to them.
 struct WorkingFolder(TempDir);

@@ -1,13 +1,10 @@
 //! Operators who want to restart at the same time.
 
-use hearth_types::faulty_tolerated;
+use hearth_types::{HOUR_MS, MINUTE_MS, faulty_tolerated};
 use hearth_world::restarts::{Outcome, Setup, run};
 use hearth_world::world::World;
 
 use super::{assert_safe, seeds};
-
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 60 * MINUTE_MS;
 
 /// All 10,000 seeds: `HEARTH_SEEDS=10000 cargo test --release -p hearth-tests --test simulation
 /// never_share`

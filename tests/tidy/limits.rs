@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use hearth_tests::workspace;
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS};
 use regex::Regex;
 
 /// Default limit of open files on macOS.
@@ -88,8 +89,8 @@ fn value_of(source: &str, name: &str) -> Option<u64> {
     })
 }
 
-/// Evaluates numbers, sums, products, shifts, durations, other constants of the file, and the limit
-/// of a route.
+/// Evaluates numbers, sums, products, shifts, durations, units of time, other constants of the
+/// file, and the limit of a route.
 fn evaluate(source: &str, expression: &str) -> Option<u64> {
     if let Some((_, limit)) = expression.split_once("limit_bytes: ") {
         return evaluate(source, limit.trim_end_matches([' ', '}']));
@@ -111,8 +112,13 @@ fn evaluate(source: &str, expression: &str) -> Option<u64> {
     if expression.is_empty() {
         return None;
     }
-    let number = expression.replace('_', "");
-    number.parse().ok().or_else(|| value_of(source, expression))
+    match expression {
+        "SECOND_MS" => Some(SECOND_MS),
+        "MINUTE_MS" => Some(MINUTE_MS),
+        "HOUR_MS" => Some(HOUR_MS),
+        "DAY_MS" => Some(DAY_MS),
+        _ => expression.replace('_', "").parse().ok().or_else(|| value_of(source, expression)),
+    }
 }
 
 fn page() -> String {

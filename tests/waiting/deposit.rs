@@ -20,9 +20,8 @@ use hearth_tests::{
     Running, TestCluster, create_cluster, node_commands, open_window, output_text, run,
     wait_for_view,
 };
-use hearth_types::{Gwei, Root};
+use hearth_types::{GWEI_PER_ETH, Gwei, Root};
 
-const ETH: u64 = 1_000_000_000;
 const OPERATORS: usize = 3;
 
 /// Cluster with a validator that is not deposited yet. No node runs.
@@ -111,8 +110,12 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
         .await;
     let first = |view: &NodeView| matches!(step(view), Some(DepositStep::First { .. }));
     let view = wait_for_view(&mut maya, "nothing is deposited", first).await;
-    let expected =
-        DepositStep::First { validators: 1, amount: Gwei::new(ETH), whole: false, blind: false };
+    let expected = DepositStep::First {
+        validators: 1,
+        amount: Gwei::new(GWEI_PER_ETH),
+        whole: false,
+        blind: false,
+    };
     assert_eq!(only(&view).deposit.step, expected);
 
     sam.announce_deposit(announce(DepositProgress::Making)).await.expect("it is stored");
@@ -140,7 +143,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     wait_for_view(&mut maya, "nothing is deposited, still", first).await;
 
     let first_file = stake::take_file(&mut maya, cluster.validators[0]).await;
-    deposit(&cluster, &mut maya, Gwei::new(ETH)).await;
+    deposit(&cluster, &mut maya, Gwei::new(GWEI_PER_ETH)).await;
     let view = wait_for_view(&mut maya, "the deposit is not final yet", |view| {
         matches!(step(view), Some(DepositStep::Settling { .. }))
     })
@@ -151,8 +154,8 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     let view = wait_for_view(&mut maya, "the rest is due", rest).await;
     let expected = DepositStep::Rest {
         validators: 1,
-        amount: Gwei::new(32 * ETH),
-        missing: Gwei::new(31 * ETH),
+        amount: Gwei::new(32 * GWEI_PER_ETH),
+        missing: Gwei::new(31 * GWEI_PER_ETH),
     };
     assert_eq!(only(&view).deposit.step, expected);
     assert_eq!(only(&view).deposit.said, [], "announcements of the first deposit remain");
@@ -224,7 +227,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     assert!(refused.contains("Wait for the pending deposits"), "{refused}");
 
     let head = cluster.chain.lock().head();
-    cluster.chain.deposits().top_up(cluster.validators[0], Gwei::new(31 * ETH), head);
+    cluster.chain.deposits().top_up(cluster.validators[0], Gwei::new(31 * GWEI_PER_ETH), head);
     let complete = |view: &NodeView| step(view) == Some(&DepositStep::Complete);
     let view = wait_for_view(&mut maya, "the planned stake is there", complete).await;
     let queue = only(&view).deposit.queue.expect("the validator waits for its first duty");
@@ -244,7 +247,7 @@ async fn validator_with_one_ether_is_not_called_queued_and_exits_only_with_an_ov
     let mut maya = cluster.window(1).await;
     let first = |view: &NodeView| matches!(step(view), Some(DepositStep::First { .. }));
     wait_for_view(&mut maya, "nothing is deposited", first).await;
-    deposit(&cluster, &mut maya, Gwei::new(ETH)).await;
+    deposit(&cluster, &mut maya, Gwei::new(GWEI_PER_ETH)).await;
 
     let shows = |text: &'static str| {
         move |cluster: &TestCluster| cluster.ask(1, &["validator", "exit"]).contains(text)
@@ -348,8 +351,8 @@ async fn deposit_is_followed_on_the_chain_of_a_real_client() {
     .await;
     let due = DepositStep::Rest {
         validators: 1,
-        amount: Gwei::new(32 * ETH),
-        missing: Gwei::new(31 * ETH),
+        amount: Gwei::new(32 * GWEI_PER_ETH),
+        missing: Gwei::new(31 * GWEI_PER_ETH),
     };
     wait_for_view(&mut maya, "the rest of one is due", |view| step(view) == Some(&due)).await;
     let active = |view: &NodeView| {

@@ -11,11 +11,9 @@ use hearth_sim::http::balances::Account;
 use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
 use hearth_tests::{TestCluster, run};
 use hearth_types::{
-    Epoch, ForkName, ForkSchedule, ForkVersion, Gwei, ScheduledFork, Slot, UnixMillis,
-    ValidatorIndex,
+    Epoch, ForkName, ForkSchedule, ForkVersion, GWEI_PER_ETH, Gwei, ScheduledFork, Slot,
+    UnixMillis, ValidatorIndex,
 };
-
-const ETHER: u64 = 1_000_000_000;
 
 /// Earnings that the first operator sees.
 fn shown(cluster: &TestCluster) -> EarningsView {
@@ -113,7 +111,7 @@ async fn every_amount_agrees_with_the_chain() {
     let expected = cost_of_a_miss(&cluster);
     assert!(cost.abs_diff(expected) < 10, "a miss costs {cost} Gwei, on the chain {expected}");
 
-    deposits.top_up(validator, Gwei::new(ETHER), cluster.head());
+    deposits.top_up(validator, Gwei::new(GWEI_PER_ETH), cluster.head());
     let known = found.at_ms;
     let deposited = |cluster: &TestCluster| shown(cluster).total.deposited > Gwei::new(0);
     cluster.until("the deposit is seen", deposited).await;
@@ -138,7 +136,7 @@ async fn every_amount_agrees_with_the_chain() {
         "{} Gwei, on the chain {earned}",
         found.total.gwei
     );
-    assert!(found.total.deposited.get().abs_diff(ETHER) <= tolerance, "{:?}", found.total);
+    assert!(found.total.deposited.get().abs_diff(GWEI_PER_ETH) <= tolerance, "{:?}", found.total);
     assert_eq!(found.total.withdrawn.get().cast_signed(), now[1] - before[1], "withdrawn");
     let moved =
         found.total.deposited.get().cast_signed() - found.total.withdrawn.get().cast_signed();

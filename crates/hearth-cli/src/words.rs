@@ -2,14 +2,11 @@
 
 use hearth_api::alerts::Severity;
 use hearth_api::deposit::DepositQueue;
-use hearth_types::DutyKind;
+use hearth_types::{DAY_MS, DutyKind, HOUR_MS, MINUTE_MS};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
 use crate::output::Tone;
-
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// Converts Unix milliseconds to the local time zone.
 fn zoned(ms: u64) -> Option<Zoned> {
@@ -57,7 +54,7 @@ pub(crate) fn deposit_queue(
         zoned(*active_ms).map(|day| day.strftime(format).to_string()).unwrap_or_default()
     };
     let when = match active_ms.saturating_sub(now_ms) {
-        left if left < 2 * HOUR_MS => format!("in about {} min", left.div_ceil(60_000).max(1)),
+        left if left < 2 * HOUR_MS => format!("in about {} min", left.div_ceil(MINUTE_MS).max(1)),
         left if left < 48 * HOUR_MS => format!("in about {} h", left.div_ceil(HOUR_MS)),
         left if left < 300 * DAY_MS => format!("around {}", day("%-d %B")),
         _ => format!("around {}", day("%-d %B %Y")),

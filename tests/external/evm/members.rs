@@ -12,7 +12,8 @@ use hearth_shared_stake::{
 use hearth_sim::http::execution::DEPOSIT_CONTRACT;
 use hearth_stake::read_safe;
 use hearth_types::{
-    ContractCall, ExecutionAddress, Gwei, MemberIndex, Root, SignatureBytes, ValidatorPubkey, Wei,
+    ContractCall, ExecutionAddress, GWEI_PER_ETH, Gwei, MemberIndex, Root, SignatureBytes,
+    ValidatorPubkey, Wei,
 };
 use tokio::runtime::{Builder, Runtime};
 
@@ -32,7 +33,6 @@ pub(super) const PAYOUT: Request = Request::Payout { reserved: Vec::new() };
 pub(super) const EXIT: Request = Request::ForceExit { fee_wei: Wei::new(1) };
 pub(super) const EXITED: Stake =
     Stake::Complete { balance: Gwei::new(0), life: ValidatorLifecycle::Exited };
-const GWEI_PER_ETH: u64 = 1_000_000_000;
 
 pub(super) const fn refund(scope: RefundScope) -> Request {
     Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }

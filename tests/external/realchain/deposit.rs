@@ -3,14 +3,13 @@
 use hearth_api::cluster::ValidatorStage;
 use hearth_api::deposit::{DepositRequest, DepositStep};
 use hearth_tests::{GENESIS_FORK_VERSION, form_cluster};
+use hearth_types::GWEI_PER_ETH;
 use serde_json::Value;
 
 use crate::realchain::chain::{BEACON_PORT, Chain, SLOTS, validator};
 use crate::realchain::http::number;
 use crate::realchain::life::{Life, OPERATORS};
 use crate::realchain::wallet;
-
-const ETHER: u64 = 1_000_000_000;
 
 async fn step(life: &mut Life) -> DepositStep {
     let _refreshed = life.window(0).await.deposit(DepositRequest::default()).await;
@@ -28,7 +27,7 @@ async fn offered(life: &mut Life, ether: u64) -> Vec<Value> {
         .files;
     let file = files
         .iter()
-        .find(|file| file.deposits[0].amount.get() == ether * ETHER)
+        .find(|file| file.deposits[0].amount.get() == ether * GWEI_PER_ETH)
         .expect("it was signed");
     serde_json::from_slice(&std::fs::read(&file.path).expect("the node wrote it"))
         .expect("a list of deposits")
@@ -87,7 +86,7 @@ async fn deposit_to_activation() {
     test_backups(&mut life);
     life.expect("the rest is 31 ETH", 6 * SLOTS, async |life| {
         let step = step(life).await;
-        (matches!(step, DepositStep::Rest { validators: 2, missing, .. } if missing.get() == 31 * ETHER), step)
+        (matches!(step, DepositStep::Rest { validators: 2, missing, .. } if missing.get() == 31 * GWEI_PER_ETH), step)
     })
     .await;
     life.expect("all backups are reported", 8 * SLOTS, async |life| {
@@ -120,7 +119,7 @@ async fn deposit_to_activation() {
     })
     .await;
     let mut top_up = rest[1].clone();
-    top_up["amount"] = (31 * ETHER).into();
+    top_up["amount"] = (31 * GWEI_PER_ETH).into();
     wallet::deposit(&top_up);
     life.expect(
         "32 ETH by file and 31 ETH as a top-up complete the stake",

@@ -3,6 +3,7 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::stake::{FollowedRequest, RequestStage};
 use hearth_tests::{LogsOfFailure, node_commands, pubkeys};
+use hearth_types::GWEI_PER_ETH;
 
 use crate::realchain::chain::{BEACON_PORT, Chain, EXECUTION_PORT, FILLERS, SLOTS, validator};
 use crate::realchain::genesis::Fillers;
@@ -20,7 +21,6 @@ const SOLO_VALIDATOR: usize = 3;
 const FOREIGN_VALIDATOR: usize = FILLERS - 1;
 /// It has no withdrawal address, and is never active.
 const VALIDATOR_WITHOUT_ADDRESS: usize = FILLERS + 3;
-const ETHER: u64 = 1_000_000_000;
 
 async fn followed(life: &mut Life, title: &str) -> Option<FollowedRequest> {
     life.view(0)
@@ -250,11 +250,13 @@ async fn ends(life: &mut Life) {
     {
         reaches(life, title, &[RequestStage::Done], "", 8).await;
     }
-    let balances = [TARGET, FORCED_OUT, VALIDATOR_WITHOUT_ADDRESS + 1]
-        .map(|index| (number(&validator(index)["balance"]) + ETHER / 4) / (ETHER / 2));
+    let balances = [TARGET, FORCED_OUT, VALIDATOR_WITHOUT_ADDRESS + 1].map(|index| {
+        (number(&validator(index)["balance"]) + GWEI_PER_ETH / 4) / (GWEI_PER_ETH / 2)
+    });
     life.row("the balances are 65.5, 0 and 32 ETH", balances == [131, 0, 64], &balances);
     let total = life.cluster(0).await.expect("it runs").earnings.total;
-    let is_neutral = total.gwei.unsigned_abs() < ETHER / 2 && total.deposited.get() > 34 * ETHER;
+    let is_neutral =
+        total.gwei.unsigned_abs() < GWEI_PER_ETH / 2 && total.deposited.get() > 34 * GWEI_PER_ETH;
     life.row("none of it is a gain or a loss", is_neutral, &total);
 }
 

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use hearth_crypto::k1::{NodeKey, keccak256};
 use hearth_tests::{STATE_POLL_INTERVAL, TIMEOUT};
-use hearth_types::ContractCall;
+use hearth_types::{ContractCall, Wei};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -17,7 +17,7 @@ pub(crate) const DEPOSIT_CONTRACT: &str = "0x42424242424242424242424242424242424
 const WITHDRAWAL_CONTRACT: &str = "0x00000961Ef480Eb55e80D19ad83579A64c007002";
 /// Source: EIP-7251.
 const CONSOLIDATION_CONTRACT: &str = "0x0000BBdDc7CE488642fb579F8B00f3a590007251";
-const GWEI: u128 = 1_000_000_000;
+const GWEI: u128 = Wei::GWEI.get();
 
 /// RLP of a text (`0x80`) or of a list (`0xc0`).
 fn rlp(kind: u8, content: &[u8]) -> Vec<u8> {

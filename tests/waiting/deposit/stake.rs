@@ -35,10 +35,11 @@ use hearth_tests::{
     write_keystores,
 };
 use hearth_types::{
-    Epoch, ExecutionAddress, Gwei, Root, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    Epoch, ExecutionAddress, GWEI_PER_ETH, Gwei, Root, Slot, UnixMillis, ValidatorIndex,
+    ValidatorPubkey,
 };
 
-use super::{ETH, OPERATORS};
+use super::OPERATORS;
 use crate::ssv_world;
 
 /// Epochs after which a request is paid: too many for any test.
@@ -93,7 +94,7 @@ impl Staker {
         self.cluster.chain.deposits().set_stake(
             self.key(validator),
             Root::new(credentials),
-            Gwei::new(40 * ETH),
+            Gwei::new(40 * GWEI_PER_ETH),
         );
     }
 
@@ -115,7 +116,7 @@ impl Staker {
         let data = [&self.key(validator).as_bytes()[..], last].concat();
         self.cluster
             .chain
-            .send(owner(), contract, ETH.into(), &data)
+            .send(owner(), contract, GWEI_PER_ETH.into(), &data)
             .expect("the contract takes it");
     }
 
@@ -136,7 +137,7 @@ fn owner() -> ExecutionAddress {
 fn constants(withdrawability_delay: u64) -> Constants {
     let shard_committee_period = 0;
     let max_seed_lookahead = 1;
-    let min_churn = 512 * ETH;
+    let min_churn = 512 * GWEI_PER_ETH;
     Constants {
         shard_committee_period,
         max_seed_lookahead,
@@ -251,7 +252,8 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
         output_text(&lido)
     );
 
-    let (id, withdrawal) = prepare(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2)).await;
+    let (id, withdrawal) =
+        prepare(&mut window, order(StakeKind::Withdraw, 0, 3 * GWEI_PER_ETH / 2)).await;
     assert_eq!(
         (withdrawal.data(), withdrawal.fee_unread),
         (format!("{}0000000059682f00", staker.key(0)), false)
@@ -265,8 +267,12 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     let again = run(&["stake", "withdraw", "0", "1.5", "--yes", "--json", "--data-dir", &home]);
     let text = output_text(&again);
     assert!(!again.status.success() && !text.contains("59682f00"), "{text}");
-    assert_refused(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2), "earlier transaction")
-        .await;
+    assert_refused(
+        &mut window,
+        order(StakeKind::Withdraw, 0, 3 * GWEI_PER_ETH / 2),
+        "earlier transaction",
+    )
+    .await;
     staker.send(&withdrawal);
     reaches(&mut window, id, RequestStage::Accepted).await;
 
@@ -279,7 +285,7 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     staker.cluster.chain.balances().set_constants(limits);
     let (ignored, exit) = prepare(&mut window, order(StakeKind::ForceExit, 1, 0)).await;
     let (switched, switch) = prepare(&mut window, order(StakeKind::Compound, 3, 0)).await;
-    staker.withdraw(1, ETH);
+    staker.withdraw(1, GWEI_PER_ETH);
     staker.send(&exit);
     staker.send(&switch);
     staker.consolidate(2, 0);
@@ -293,14 +299,14 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     assert!(staker.validator(3).withdrawal_credentials.as_bytes().starts_with(&[2]));
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
     assert_eq!(
-        staker.validator(0).balance.div_ceil(ETH / 2),
+        staker.validator(0).balance.div_ceil(GWEI_PER_ETH / 2),
         77,
         "38.5 ETH are left, less some penalties"
     );
 
     let names_fees =
         |reply: PrepareStakeReply| reply.warnings.concat().contains("its SSV fees and collateral");
-    let top_up = order(StakeKind::Add, 0, ETH);
+    let top_up = order(StakeKind::Add, 0, GWEI_PER_ETH);
     until("a top-up names the fees", async || {
         window.prepare_stake(top_up.clone()).await.is_ok_and(names_fees)
     })
@@ -309,7 +315,7 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     staker.cluster.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
     assert_refused(
         &mut window,
-        order(StakeKind::Withdraw, 0, ETH),
+        order(StakeKind::Withdraw, 0, GWEI_PER_ETH),
         "partial withdrawal queue is full",
     )
     .await;
@@ -368,7 +374,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
     assert_refused(&mut window, deposit, "Don't deposit again").await;
     let Validator { withdrawal_credentials, balance, .. } = staker.validator(0);
-    assert_eq!((withdrawal_credentials, balance.div_ceil(ETH)), (DEFAULT_CREDENTIALS, 32));
+    assert_eq!((withdrawal_credentials, balance.div_ceil(GWEI_PER_ETH)), (DEFAULT_CREDENTIALS, 32));
     assert_eq!(
         reaches(&mut window, exited, RequestStage::Queued).await.stage,
         RequestStage::Queued
@@ -425,8 +431,8 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     let earnings =
         |view: &NodeView| view.clusters.first().map(|it| it.earnings.clone()).unwrap_or_default();
     wait_for_view(&mut maya, "the first balance", |view| earnings(view).balance.is_some()).await;
-    staker.send(&prepare(&mut maya, order(StakeKind::Add, 2, 2 * ETH)).await.1);
-    staker.withdraw(0, 3 * ETH / 2);
+    staker.send(&prepare(&mut maya, order(StakeKind::Add, 2, 2 * GWEI_PER_ETH)).await.1);
+    staker.withdraw(0, 3 * GWEI_PER_ETH / 2);
     staker.consolidate(3, 1);
     let sum_at = |at_ms, of: fn(&Account) -> i64| {
         let slot = staker.cluster.chain.lock().spec().slot_at(UnixMillis::new(at_ms))?;
@@ -436,21 +442,21 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
         let has = |of: fn(&Account) -> i64, gwei: u64| {
             sum_at(earnings(view).at_ms, of) >= Some(gwei.cast_signed())
         };
-        has(|it| it.deposited.cast_signed(), 154 * ETH)
-            && has(|it| it.withdrawn.cast_signed(), 3 * ETH / 2)
-            && has(|it| it.moved.max(0), 31 * ETH)
+        has(|it| it.deposited.cast_signed(), 154 * GWEI_PER_ETH)
+            && has(|it| it.withdrawn.cast_signed(), 3 * GWEI_PER_ETH / 2)
+            && has(|it| it.moved.max(0), 31 * GWEI_PER_ETH)
     };
     let total =
         earnings(&wait_for_view(&mut maya, "balances after all three", has_all).await).total;
-    let halves =
-        [total.deposited, total.withdrawn, total.moved].map(|it| (it.get() + ETH / 4) / (ETH / 2));
+    let halves = [total.deposited, total.withdrawn, total.moved]
+        .map(|it| (it.get() + GWEI_PER_ETH / 4) / (GWEI_PER_ETH / 2));
     assert_eq!((halves, total.unknown_hours), ([2 * 34, 3, 2 * 32], 0), "{total:?}");
-    assert!(total.gwei.unsigned_abs() < ETH / 4, "{total:?}");
+    assert!(total.gwei.unsigned_abs() < GWEI_PER_ETH / 4, "{total:?}");
 
     // Maya cannot see the second withdrawal before the first.
     staker.cluster.chain.balances().set_constants(constants(ENDLESS_DELAY_EPOCHS));
-    staker.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * ETH)).await.1);
-    staker.withdraw(1, 3 * ETH);
+    staker.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * GWEI_PER_ETH)).await.1);
+    staker.withdraw(1, 3 * GWEI_PER_ETH);
     let alert = |severity, expected: &'static str| {
         move |view: &NodeView| {
             let is_expected = |kind: &AlertKind| matches!(kind, AlertKind::UnannouncedRequest { reason, .. } if reason == expected);
@@ -513,13 +519,15 @@ async fn copied_keys_get_no_stake_and_no_split(staker: &Staker, mut command: Com
     })
     .await;
 
-    assert_refused(&mut window, order(StakeKind::Add, 1, ETH), COPIED).await;
-    assert_refused(&mut window, order(StakeKind::Add, 4, ETH), COPIED).await;
+    assert_refused(&mut window, order(StakeKind::Add, 1, GWEI_PER_ETH), COPIED).await;
+    assert_refused(&mut window, order(StakeKind::Add, 4, GWEI_PER_ETH), COPIED).await;
     assert_refused(&mut window, order(StakeKind::Deposit, staker.key(1), 0), COPIED).await;
     let moving = PrepareStakeRequest { target: Some("1".into()), ..order(StakeKind::Move, 0, 0) };
     assert_refused(&mut window, moving, COPIED).await;
-    let signing =
-        SignDepositsRequest { amounts: vec![Gwei::new(ETH)], ..SignDepositsRequest::default() };
+    let signing = SignDepositsRequest {
+        amounts: vec![Gwei::new(GWEI_PER_ETH)],
+        ..SignDepositsRequest::default()
+    };
     assert!(window.sign_deposits(signing).await.expect_err(COPIED).remedy.contains(COPIED));
     let by_file = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Making };
     assert!(window.announce_deposit(by_file).await.expect_err(COPIED).remedy.contains(COPIED));

@@ -8,7 +8,7 @@ use hearth_types::Wei;
 
 use super::*;
 
-const GWEI: u128 = 1_000_000_000;
+const GWEI: u128 = Wei::GWEI.get();
 /// They differ, so that a payout to the wrong member shows, and they leave a remainder.
 const PARTS: [u64; 4] = [11_000_000_001, 9_000_000_000, 7_000_000_000, 4_999_999_999];
 const PAYOUT: SharedIntent = SharedIntent::Payout { reserved: Vec::new() };

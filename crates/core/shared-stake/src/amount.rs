@@ -1,13 +1,13 @@
 //! The fixed amounts of a shared stake, and how money is divided in proportion to each member's
 //! part of the 32 ETH.
 
-use hearth_types::{Gwei, Wei};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, GWEI_PER_ETH, Gwei, Wei};
 
 /// The whole stake, which the members' parts add up to.
-pub const STAKE: Gwei = Gwei::new(32_000_000_000);
+pub const STAKE: Gwei = Gwei::new(ACTIVATION_BALANCE_GWEI);
 /// The Safe's first deposit, which sets the withdrawal address. This is the smallest amount that
 /// the deposit contract accepts.
-pub const FIRST_DEPOSIT: Gwei = Gwei::new(1_000_000_000);
+pub const FIRST_DEPOSIT: Gwei = Gwei::new(GWEI_PER_ETH);
 /// The rest of the stake.
 pub(crate) const SECOND_DEPOSIT: Gwei = STAKE.saturating_sub(FIRST_DEPOSIT.get());
 /// Amounts below this are treated as negligible. Anyone can afford to send that little to the Safe,

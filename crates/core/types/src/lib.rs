@@ -39,6 +39,7 @@ pub mod system;
 #[cfg(test)]
 mod testing;
 pub mod typed;
+mod units;
 mod wei;
 
 pub use activity::Activity;
@@ -99,4 +100,5 @@ pub use spec::{
 };
 pub use ssv_network::SsvNetwork;
 pub use ssv_owner::{OwnerAddress, OwnerNonce};
+pub use units::{ACTIVATION_BALANCE_GWEI, DAY_MS, GWEI_PER_ETH, HOUR_MS, MINUTE_MS, SECOND_MS};
 pub use wei::Wei;

@@ -5,7 +5,7 @@ use std::num::NonZeroU64;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{CommitteeIndex, Duty, DutyKind, Epoch, ForkVersion, Root, Slot, UnixMillis};
+use crate::{CommitteeIndex, DAY_MS, Duty, DutyKind, Epoch, ForkVersion, Root, Slot, UnixMillis};
 
 /// Forks in the order of the chain.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -335,7 +335,7 @@ impl ChainSpec {
         Ok(Self {
             genesis_time,
             genesis_validators_root,
-            slot_ms: within(slot_ms, 86_400_000, "slot duration")?,
+            slot_ms: within(slot_ms, DAY_MS, "slot duration")?,
             slots_per_epoch: within(slots_per_epoch, 8_192, "slots per epoch")?,
             forks,
             preset: Preset::MAINNET,

@@ -8,10 +8,9 @@
 
 use std::collections::BTreeSet;
 
-use hearth_types::Root;
+use hearth_types::{DAY_MS, Root};
 use serde::{Deserialize, Serialize};
 
-use crate::DAY_MS;
 use crate::catalogue::Network;
 
 /// How many providers or operators must confirm a checkpoint, not counting the source.

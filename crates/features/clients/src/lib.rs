@@ -108,9 +108,6 @@ pub use supervisor::{Lifetime, MAX_STOP_TIME, supervise};
 pub use trial::Trial;
 pub use unpack::unpack;
 
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 60 * MINUTE_MS;
-const DAY_MS: u64 = 24 * HOUR_MS;
 const GIB: u64 = 1 << 30;
 /// Free space below which the clients stop. The signing history may be on the same disk.
 const RESERVE_GIB: u64 = 10;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use hearth_api::text::plain;
 use hearth_text::text;
+use hearth_types::{HOUR_MS, MINUTE_MS};
 use hearth_update::this_system;
 use hearth_web::{Access, WebFailure};
 use reqwest::header::{ACCEPT, CONTENT_LENGTH, HeaderMap};
@@ -20,7 +21,6 @@ use self::lists::{AdoptiumRelease, AssetQuery, GitHubRelease, SignatureFiles, st
 use crate::http::{HttpClientError, cause, client, content};
 use crate::recipe::{Hosting, Recipe};
 use crate::release::Release;
-use crate::{HOUR_MS, MINUTE_MS};
 
 const GITHUB: &str = "https://api.github.com/repos";
 /// Size limit for a response. A list of 30 releases with many files takes several megabytes.

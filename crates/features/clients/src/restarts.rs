@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS};
+
 use crate::orders::Process;
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 /// How long an exit counts toward the backoff and the alert.
 const COUNTED_MS: u64 = 10 * MINUTE_MS;

@@ -23,10 +23,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use hearth_api::clients::ClientLayer;
+use hearth_types::DAY_MS;
 use hearth_update::{Download, Version};
 use serde::{Deserialize, Serialize};
 
-use crate::DAY_MS;
 use crate::catalogue::Network;
 use crate::checkpoint::{Checkpoint, CheckpointStage};
 use crate::keeper::TRIAL;

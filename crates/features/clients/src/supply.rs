@@ -12,15 +12,16 @@ use futures::future::OptionFuture;
 use hearth_api::clients::ClientRelease;
 use hearth_api::web_pages::is_linked_page;
 use hearth_text::text;
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS};
 use hearth_update::Version;
 
 use crate::catalogue::Catalogue;
 use crate::makers::{NoRelease, NoReleaseKind, ReleaseQuery, UpstreamReleases};
+use crate::now_ms;
 use crate::package::{Origin, Package, Program};
 use crate::recipe::Recipe;
 use crate::release::{Evidence, Release};
 use crate::setup::ASKING_MS;
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS, now_ms};
 
 /// Time limit for an upstream lookup. The owner may be waiting for it.
 const ANSWER_TIME: Duration = Duration::from_secs(20);

@@ -5,10 +5,9 @@
 //! time. That downtime lasts until the others have received the operator's report of its new
 //! version. They then wait while the operator tries it out, which is called the *trial*.
 
+use hearth_types::DAY_MS;
 use hearth_update::Version;
 use serde::{Deserialize, Serialize};
-
-use crate::DAY_MS;
 
 /// The usual length of a trial.
 const TRIAL_MS: u64 = DAY_MS;
@@ -105,10 +104,10 @@ impl Update<'_> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::HOUR_MS;
     use proptest::prelude::*;
 
     use super::*;
-    use crate::HOUR_MS;
 
     const NEW: Version = Version::new(2, 0, 0);
     const OLD: Version = Version::new(1, 0, 0);

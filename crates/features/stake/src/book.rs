@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_api::deposit::{DepositProgress, DepositStep, DepositView};
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::WalletResult;
-use hearth_types::{ClusterId, Gwei, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ClusterId, DAY_MS, Gwei, HOUR_MS, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::follow::TrackedTransaction;
@@ -23,10 +23,10 @@ use crate::refusal::{Refusal, require};
 use crate::state::ChainState;
 
 /// How long a transaction is still shown after it has ended.
-const RETENTION_MS: u64 = 30 * 86_400_000;
+const RETENTION_MS: u64 = 30 * DAY_MS;
 /// How long after its last change a finalized deposit file still accepts the owner's report. A
 /// later report is taken to be about another deposit, which must be announced.
-const MAX_REPORT_DELAY_MS: u64 = 3_600_000;
+const MAX_REPORT_DELAY_MS: u64 = HOUR_MS;
 /// The most transactions that are kept. The list is limited because each view contains all of them.
 const MAX_TRANSACTIONS: usize = 200;
 

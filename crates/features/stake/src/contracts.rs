@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use alloy_primitives::U256;
 use hearth_beacon::{ExecutionClient, LogQuery, LogScanner, ScanOrder};
-use hearth_types::{ChainSpec, ExecutionAddress, Wei};
+use hearth_types::{ChainSpec, ExecutionAddress, HOUR_MS, Wei};
 
 use crate::follow::LoggedRequest;
 use crate::log_history::MAX_REORG_BLOCKS;
@@ -19,7 +19,7 @@ use crate::transaction::Call;
 /// The timeout of the requests to the execution client that a command has to wait for.
 const RPC_TIMEOUT: Duration = Duration::from_secs(3);
 /// A client whose newest block is this old doesn't count as synced.
-const MAX_HEAD_AGE_MS: u64 = 3_600_000;
+const MAX_HEAD_AGE_MS: u64 = HOUR_MS;
 /// The storage slot that holds the end of a request contract's queue.
 const QUEUE_TAIL_SLOT: u64 = 3;
 /// The most blocks in one request for event logs. Some clients refuse more.

@@ -10,16 +10,15 @@ use hearth_api::stake::{PendingChange, PrepareStakeReply};
 use hearth_beacon::ChainValidator;
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{Epoch, Root, ValidatorPubkey};
+use hearth_types::{Epoch, GWEI_PER_ETH, Root, ValidatorPubkey};
 
-use crate::limits::ETH;
 use crate::rules::may_have_churn;
 use crate::state::ChainState;
 use crate::transaction::{Action, CheckedTransaction, Subject};
 
 /// Stake above which a beacon node keeps more blobs. Source: consensus-specs, fulu/validator.md,
 /// "Validator custody".
-const CUSTODY_THRESHOLD_GWEI: u64 = 256 * ETH;
+const CUSTODY_THRESHOLD_GWEI: u64 = 256 * GWEI_PER_ETH;
 
 /// What the owner is told about a transaction before they confirm it.
 #[derive(Debug, Default)]

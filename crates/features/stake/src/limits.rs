@@ -6,10 +6,9 @@
 
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS};
 use hearth_beacon::{Config, unsupported_forks};
-use hearth_types::{Epoch, ExecutionAddress, ForkVersion, Network};
-
-/// One ether in Gwei, the unit of all balances in this crate.
-pub(crate) const ETH: u64 = 1_000_000_000;
+use hearth_types::{
+    ACTIVATION_BALANCE_GWEI, Epoch, ExecutionAddress, ForkVersion, GWEI_PER_ETH, Network,
+};
 
 /// The chain's constants, as one beacon node reports them.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -86,8 +85,8 @@ impl ChainLimits {
             is_real_money: public.as_ref().is_some_and(Network::holds_real_money),
             is_ether: !matches!(name, Some("gnosis" | "chiado")),
             deposit_contract: if allows_deposits { Some(contract) } else { None },
-            min_balance: number("MIN_ACTIVATION_BALANCE", 32 * ETH)?,
-            max_balance: number("MAX_EFFECTIVE_BALANCE_ELECTRA", 2_048 * ETH)?,
+            min_balance: number("MIN_ACTIVATION_BALANCE", ACTIVATION_BALANCE_GWEI)?,
+            max_balance: number("MAX_EFFECTIVE_BALANCE_ELECTRA", 2_048 * GWEI_PER_ETH)?,
             shard_committee_period: number("SHARD_COMMITTEE_PERIOD", 256)?,
             // The specification's `compute_activation_exit_epoch` adds 1 + `MAX_SEED_LOOKAHEAD`.
             exit_delay: number("MAX_SEED_LOOKAHEAD", 4)?.saturating_add(1),
@@ -96,9 +95,9 @@ impl ChainLimits {
             max_consolidations: count("PENDING_CONSOLIDATIONS_LIMIT", 1 << 18)?,
             unknown_forks: unsupported_forks(config).ok()?,
             churn: Churn {
-                min_per_epoch: number("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * ETH)?,
+                min_per_epoch: number("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * GWEI_PER_ETH)?,
                 quotient: number("CHURN_LIMIT_QUOTIENT", 1 << 16)?,
-                for_exits: number("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 256 * ETH)?,
+                for_exits: number("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 256 * GWEI_PER_ETH)?,
                 gloas_quotient: number("CONSOLIDATION_CHURN_LIMIT_QUOTIENT", 1 << 16)?,
             },
         })
@@ -118,7 +117,7 @@ impl ChainLimits {
         };
 
         // The specification rounds the churn down to whole ether.
-        churn - churn % ETH > self.min_balance
+        churn - churn % GWEI_PER_ETH > self.min_balance
     }
 }
 
@@ -152,7 +151,7 @@ mod tests {
     fn mainnet_consolidates_from_289_ether_of_churn_and_from_33_with_gloas() {
         let limits = limits(1, 0, DEPOSIT_CONTRACT).unwrap();
         for (least, is_gloas) in [(289, false), (33, true)] {
-            let stake = (least * ETH) << 16;
+            let stake = (least * GWEI_PER_ETH) << 16;
             assert_eq!(
                 [stake - 1, stake].map(|stake| limits.has_consolidation_churn(stake, is_gloas)),
                 [false, true]

@@ -41,10 +41,9 @@ pub(crate) fn warning(
 
 #[cfg(test)]
 mod tests {
-    use hearth_types::Gwei;
+    use hearth_types::{GWEI_PER_ETH, Gwei};
 
     use super::*;
-    use crate::limits::ETH;
     use crate::testing::{OWNER, PLAIN, SOURCE, TARGET, chain, key, withdraw};
 
     #[test]
@@ -55,14 +54,14 @@ mod tests {
             withdrawal_address: Some(OWNER),
             performs_duties: true,
         }];
-        let add = |ether: u64| Action::Add(Gwei::new(ether * ETH));
+        let add = |ether: u64| Action::Add(Gwei::new(ether * GWEI_PER_ETH));
         for (name, validator, action, percent) in [
             ("from 40 to 41 ETH", SOURCE, add(1), Some(3)),
             ("from 40 to 400 ETH", SOURCE, add(360), Some(900)),
             ("above the largest stake", SOURCE, add(3_000), Some(5_020)),
             ("rewards are paid out", PLAIN, add(1), None),
             ("validator of a cluster", TARGET, add(360), None),
-            ("withdrawal", SOURCE, withdraw(ETH), None),
+            ("withdrawal", SOURCE, withdraw(GWEI_PER_ETH), None),
         ] {
             let expected =
                 percent.map(|percent| text!("stake.warning.ssvFees", validator, percent));

@@ -7,7 +7,7 @@ use hearth_beacon::{
     QueuePace, ValidatorName,
 };
 use hearth_text::text;
-use hearth_types::{ChainSpec, Epoch, Slot, ValidatorPubkey};
+use hearth_types::{ChainSpec, DAY_MS, Epoch, MINUTE_MS, Slot, ValidatorPubkey};
 
 use crate::limits::ChainLimits;
 
@@ -56,7 +56,7 @@ impl ChainState {
     pub(crate) fn start_ms(&self, epoch: Epoch) -> Option<u64> {
         let ahead_ms =
             epoch.get().saturating_sub(self.epoch().get()).saturating_mul(self.epoch_ms());
-        if ahead_ms >= 3_650 * 86_400_000 {
+        if ahead_ms >= 3_650 * DAY_MS {
             return None;
         }
         Some(self.spec.slot_start(self.spec.first_slot(epoch)).get())
@@ -150,7 +150,7 @@ pub(crate) fn finality_wait(epoch_ms: u64) -> String {
 pub(crate) fn format_duration(ms: u64) -> String {
     // Round up to a multiple of 5 seconds.
     let seconds = ms.div_ceil(5_000) * 5;
-    let minutes = ms.div_ceil(60_000);
+    let minutes = ms.div_ceil(MINUTE_MS);
     let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;
     match minutes {
         _ if seconds < 60 => text!("stake.about.seconds", n = seconds),

@@ -4,11 +4,11 @@ use std::num::NonZeroU64;
 
 use hearth_beacon::{ChainValidator, Config, PendingDeposits, PendingWithdrawal, QueuePace};
 use hearth_types::{
-    ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, Gwei, Root,
-    ScheduledFork, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, GWEI_PER_ETH, Gwei,
+    Root, ScheduledFork, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 
-use crate::limits::{ChainLimits, ETH};
+use crate::limits::ChainLimits;
 use crate::state::ChainState;
 use crate::transaction::Action;
 
@@ -58,10 +58,10 @@ pub(crate) fn chain() -> ChainState {
     let config = Config::from(config.map(|(key, value)| (key.to_owned(), value.into())));
     let validator = |(number, kind, ether): (u8, u8, u64)| ChainValidator {
         index: ValidatorIndex::new(number.into()),
-        balance: Gwei::new(ether * ETH),
+        balance: Gwei::new(ether * GWEI_PER_ETH),
         pubkey: key(number),
         withdrawal_credentials: credentials(kind, OWNER),
-        effective_balance: Gwei::new(ether * ETH),
+        effective_balance: Gwei::new(ether * GWEI_PER_ETH),
         slashed: false,
         activation_epoch: Epoch::new(0),
         exit_epoch: Epoch::FAR_FUTURE,

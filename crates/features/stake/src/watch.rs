@@ -9,13 +9,14 @@ use hearth_api::alerts::Severity;
 use hearth_api::stake::{StakeAnnouncement, StakeKind, UnannouncedRequest};
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_text::text;
+use hearth_types::DAY_MS;
 
 use crate::book::CompoundingSwitches;
 use crate::check::OwnValidator;
 use crate::state::ChainState;
 
 /// How long the alert about a switch to compounding lasts: one day.
-const SWITCH_REPORT_MS: u64 = 86_400_000;
+const SWITCH_REPORT_MS: u64 = DAY_MS;
 /// The most alerts, and the most announcements, that are shown.
 const MAX_SHOWN: usize = 20;
 

@@ -7,6 +7,7 @@
 use std::path::PathBuf;
 
 use hearth_text::text;
+use hearth_types::DAY_MS;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +18,7 @@ use crate::turns::KnownVersions;
 const MAX_UNFINISHED: u32 = 3;
 /// After this long, a trial without a verdict ends in the new version's favor. A cluster with too
 /// few operators never yields a verdict.
-const MAX_TRIAL_MS: u64 = 86_400_000;
+const MAX_TRIAL_MS: u64 = DAY_MS;
 
 /// The updater's stored record. A later version may add fields.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]

@@ -8,11 +8,12 @@
 
 use std::collections::BTreeMap;
 
+use hearth_types::DAY_MS;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 /// The length of a trial, after which all operators may use the version.
-const TRIED_MS: u64 = 86_400_000;
+const TRIED_MS: u64 = DAY_MS;
 /// Replaces [`TRIED_MS`] for a security release, in epochs. A failing version is rolled back after
 /// two complete epochs. Part of another epoch passes before those, and the rollback takes some
 /// time.
@@ -207,9 +208,10 @@ impl KnownVersions {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::HOUR_MS;
+
     use super::*;
 
-    const HOUR_MS: u64 = 3_600_000;
     const EPOCH_MS: u64 = 384_000;
     const START_MS: u64 = 1_000 * HOUR_MS;
 

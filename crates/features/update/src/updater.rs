@@ -8,6 +8,7 @@
 
 use hearth_publisher::Repository;
 use hearth_text::text;
+use hearth_types::HOUR_MS;
 use semver::Version;
 
 use crate::manifest::{Expected, Manifest, this_system};
@@ -21,9 +22,9 @@ use crate::unsigned::{ReleaseCheckError, UnsignedRelease};
 /// The delay between the node's start and its first release check.
 const FIRST_CHECK_MS: u64 = 120_000;
 /// Time between release checks.
-const CHECK_EVERY_MS: u64 = 6 * 3_600_000;
+const CHECK_EVERY_MS: u64 = 6 * HOUR_MS;
 /// Time until the next check, after a failed one.
-const RETRY_MS: u64 = 3_600_000;
+const RETRY_MS: u64 = HOUR_MS;
 /// Time between checks of whether something else has replaced the binary on disk.
 const FIND_INSTALLED_EVERY_MS: u64 = 300_000;
 

@@ -4,10 +4,8 @@
 //! queue with those of all other validators.
 
 use hearth_beacon::{PendingDeposit, QueuePace, ValidatorStake};
-use hearth_types::{Epoch, Gwei, Slot};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, Epoch, Gwei, Slot};
 
-/// Balance that activates a validator, in Gwei.
-pub(crate) const ACTIVATION_BALANCE_GWEI: u64 = 32_000_000_000;
 /// The longest time until a new deposit's block is finalized, in epochs.
 const MAX_FINALITY_EPOCHS: u64 = 3;
 
@@ -118,18 +116,17 @@ pub(crate) fn expected_start(
 #[cfg(test)]
 mod tests {
     use hearth_beacon::Config;
-    use hearth_types::{Root, SignatureBytes, ValidatorPubkey};
+    use hearth_types::{GWEI_PER_ETH, Root, SignatureBytes, ValidatorPubkey};
 
     use super::*;
 
-    const ETH: u64 = 1_000_000_000;
     const NOW: Epoch = Epoch::new(1_000);
 
     fn known(balance_eth: u64, eligible: Option<u64>, active: Option<u64>) -> ValidatorStake {
         ValidatorStake {
             pubkey: ValidatorPubkey::new([1; 48]),
             withdrawal_credentials: Root::new([1; 32]),
-            balance: Gwei::new(balance_eth * ETH),
+            balance: Gwei::new(balance_eth * GWEI_PER_ETH),
             waiting: active.is_none_or(|epoch| epoch > NOW.get()),
             leaving: false,
             eligible_from: eligible.map(Epoch::new),
@@ -142,7 +139,7 @@ mod tests {
         PendingDeposit {
             pubkey: ValidatorPubkey::new([1; 48]),
             withdrawal_credentials: Root::new([1; 32]),
-            amount: Gwei::new(eth * ETH),
+            amount: Gwei::new(eth * GWEI_PER_ETH),
             signature: SignatureBytes::new([0; 96]),
             slot: Slot::new(100),
             place,
@@ -157,7 +154,7 @@ mod tests {
     fn first_validator_with_enough_stake_decides() {
         // Mainnet: 8 deposits of 32 ETH in an epoch.
         let queue = QueueState {
-            amounts: vec![Gwei::new(32 * ETH); 9_600],
+            amounts: vec![Gwei::new(32 * GWEI_PER_ETH); 9_600],
             pace: QueuePace::from_config(&Config::new(), 1_000_000).unwrap(),
             now: NOW,
         };

@@ -17,11 +17,10 @@ use hearth_obol::cluster::{
 };
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{Gwei, Network, ValidatorPubkey};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, Gwei, Network, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
-use crate::activation::ACTIVATION_BALANCE_GWEI;
 use crate::charon::{file_names, is_deposit_file};
 use crate::stake_plan::{Credentials, StakePlan, credentials_of};
 use crate::verify::VerifyOptions;

@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use hearth_files::state::{GENERATED_KEYS, StateFile};
-use hearth_types::{UnixMillis, ValidatorPubkey};
+use hearth_types::{DAY_MS, UnixMillis, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 /// Time for both deposits with a long queue between them. An older key may have been elsewhere
 /// since its ceremony.
-const NEW_FOR_MS: u64 = 60 * 86_400_000;
+const NEW_FOR_MS: u64 = 60 * DAY_MS;
 
 /// Record in the folder of a cluster.
 #[derive(Deserialize, Serialize)]

@@ -41,7 +41,7 @@ use hearth_obol::enr::Enr;
 use hearth_obol::wire::switch::{OldCluster, SignedSwitch};
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_slashing::{OpenError, SlashingDb};
-use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, Threshold, UnixMillis};
+use hearth_types::{Epoch, HOUR_MS, LockHash, OperatorIndex, ShareIndex, Threshold, UnixMillis};
 use serde::{Deserialize, Serialize};
 
 use crate::copied_history::{HistoryError, copy_history};
@@ -51,7 +51,7 @@ pub use rival::{joined_earlier, rival_of};
 
 /// The longest that a switch to new key shares should take. If it seems to take longer, a clock is
 /// or was wrong, or an operator hasn't come back.
-pub const MAX_SWITCH_MS: u64 = 3_600_000;
+pub const MAX_SWITCH_MS: u64 = HOUR_MS;
 
 /// The file name of a hidden cluster lock.
 pub(crate) const REPLACED_LOCK: &str = "replaced-cluster-lock.json";

@@ -15,13 +15,12 @@ use hearth_obol::cluster::{
 use hearth_obol::enr::{Enr, EnrError};
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare};
-use hearth_types::{Gwei, Network, Root, Threshold};
+use hearth_types::{GWEI_PER_ETH, Gwei, Network, Root, Threshold};
 use thiserror::Error;
 use zeroize::Zeroizing;
 
 use crate::verify::{ClusterFile, ClusterFileError, is_web_page};
 
-const GWEI_PER_ETH: u64 = 1_000_000_000;
 /// The file name of a definition in a data directory.
 pub const DEFINITION: &str = "cluster-definition.json";
 /// Size limit of a downloaded definition. Source: obol-cluster.md 11.

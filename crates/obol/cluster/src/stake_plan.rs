@@ -19,18 +19,15 @@ use hearth_obol::cluster::{
     AmountError, Deposit, Lock, UsableLock, amounts_to_sign, check_amounts, withdrawal_credentials,
 };
 use hearth_types::{
-    DepositMessage, ExecutionAddress, ForkVersion, Gwei, Root, Slot, ValidatorPubkey,
+    ACTIVATION_BALANCE_GWEI, DepositMessage, ExecutionAddress, ForkVersion, GWEI_PER_ETH, Gwei,
+    Root, Slot, ValidatorPubkey,
 };
 
-use crate::activation::{
-    ACTIVATION_BALANCE_GWEI, Deposited, ExpectedStart, QueueState, expected_start,
-};
+use crate::activation::{Deposited, ExpectedStart, QueueState, expected_start};
 
-/// One ETH, in Gwei.
-const ETH: u64 = 1_000_000_000;
-const MAX_COMPOUNDING_GWEI: u64 = 2_048 * ETH;
+const MAX_COMPOUNDING_GWEI: u64 = 2_048 * GWEI_PER_ETH;
 /// How much an active validator may have lost to missed duties and still count as fully funded.
-const TOLERATED_LOSS_GWEI: u64 = ETH;
+const TOLERATED_LOSS_GWEI: u64 = GWEI_PER_ETH;
 
 /// Planned stake of a cluster's validators.
 #[derive(Clone, Debug)]
@@ -339,7 +336,7 @@ impl StakePlan {
             // The first signed deposit is finalized, so the chain checks no further signatures and
             // an unsigned top-up will do. The minimum deposit is 1 ETH.
             DepositStep::Rest { missing, .. } => {
-                let amount = missing.max(Gwei::new(ETH));
+                let amount = missing.max(Gwei::new(GWEI_PER_ETH));
                 let top_up = unsigned(amount);
                 Ok(self.find_signed(&top_up).unwrap_or(top_up))
             }
@@ -499,7 +496,7 @@ mod tests {
     }
 
     fn eth(amount: u64) -> Gwei {
-        Gwei::new(amount * ETH)
+        Gwei::new(amount * GWEI_PER_ETH)
     }
 
     /// A plan with the withdrawal address 0xaa….

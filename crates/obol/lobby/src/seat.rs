@@ -2,7 +2,7 @@
 //! it.
 
 use hearth_text::text;
-use hearth_types::UnixMillis;
+use hearth_types::{DAY_MS, UnixMillis};
 use minicbor::{Decode, Encode};
 use rand::CryptoRng;
 
@@ -11,7 +11,7 @@ use crate::invite::SeatSecret;
 use crate::message::{Check, CheckKind, ParticipantStatus};
 
 /// How long an invitation is valid.
-pub(crate) const INVITATION_LIFETIME_MS: u64 = 7 * 24 * 3_600_000;
+pub(crate) const INVITATION_LIFETIME_MS: u64 = 7 * DAY_MS;
 /// Time without a report after which a participant counts as offline.
 const OFFLINE_AFTER_MS: u64 = 5_000;
 

@@ -4,10 +4,10 @@
 //! without it. The drill ends at once if the validators need this operator.
 
 use hearth_duties::DutyEvent;
-use hearth_types::{DutyKind, OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{DutyKind, HOUR_MS, OperatorIndex, ShareIndex, UnixMillis};
 
 /// The longest that a drill may last.
-pub const DRILL_MS: u64 = 3_600_000;
+pub const DRILL_MS: u64 = HOUR_MS;
 /// The number of attestation duties after which a drill is complete.
 const DRILL_DUTIES: u32 = 8;
 /// The number of consecutive missed duties that ends a drill early.

@@ -24,7 +24,7 @@ use hearth_monitor::status::{ClusterStatusSender, ViewPart};
 use hearth_obol::wire::about_note::WakeAddress;
 use hearth_runtime::run_blocking;
 use hearth_text::{listed, text};
-use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis, faulty_tolerated};
+use hearth_types::{LockHash, MINUTE_MS, OperatorIndex, ShareIndex, UnixMillis, faulty_tolerated};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -218,7 +218,7 @@ impl ContactTask {
 /// Returns the minutes since midnight in an operator's time zone. `utc_offset_minutes` comes from
 /// that operator, so it can have any value.
 fn minute_of_day(at: UnixMillis, utc_offset_minutes: i32) -> u16 {
-    let minutes = i64::try_from(at.get() / 60_000).unwrap_or_default();
+    let minutes = i64::try_from(at.get() / MINUTE_MS).unwrap_or_default();
     let minute = minutes.saturating_add(utc_offset_minutes.into()).rem_euclid(MINUTES_OF_DAY);
     u16::try_from(minute).unwrap_or_default()
 }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{OperatorIndex, UnixMillis};
+use hearth_types::{MINUTE_MS, OperatorIndex, UnixMillis};
 
 /// A peer is ignored for a while once it has this many faults.
 const MAX_FAULTS: u64 = 20;
@@ -17,7 +17,7 @@ const FIRST_PENALTY_MS: u64 = 2_000;
 /// The longest penalty. It's less than three slots, so that a repaired node is soon back.
 const MAX_PENALTY_MS: u64 = 32_000;
 /// This long after a penalty has ended, the next one starts at [`FIRST_PENALTY_MS`] again.
-const PENALTY_RESET_MS: u64 = 60_000;
+const PENALTY_RESET_MS: u64 = MINUTE_MS;
 
 /// Consequence of a fault.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -11,9 +11,8 @@ use hearth_monitor::status::ReportedState;
 use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_status::utc_date;
 use hearth_text::text;
-use hearth_types::{OperatorIndex, UnixMillis};
+use hearth_types::{DAY_MS, OperatorIndex, UnixMillis};
 
-const DAY_MS: u64 = 86_400_000;
 /// The severity number that a [`StateNote`] uses for a critical alert.
 const CRITICAL_SEVERITY: u32 = 3;
 

@@ -26,7 +26,7 @@ use hearth_runtime::quiet_time::is_quiet;
 use hearth_slashing::{
     Agreements, FenceUpdate, OpenedHistory, PeerStatement, SigningGate, SigningReadiness,
 };
-use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, Epoch, MINUTE_MS, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
 
 use crate::peer_history::encode_history_query;
 
@@ -50,7 +50,7 @@ const PRE_GENESIS_WINDOW_MS: u64 = 600_000;
 /// Two polls that are further apart than this also count as a jump, because on Windows `Instant`
 /// keeps running while the computer sleeps. A poll is due every [`GATE_POLL_INTERVAL_MS`], and a
 /// slow computer is only late by seconds.
-const CLOCK_JUMP_MS: u64 = 60_000;
+const CLOCK_JUMP_MS: u64 = MINUTE_MS;
 /// How far the start of a gap may be ahead of the time that the beacon nodes and peers show, before
 /// our clock counts as ahead. Blocks can be missing for minutes, and peers send their time once a
 /// minute.

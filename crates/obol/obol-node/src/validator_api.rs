@@ -42,8 +42,8 @@ use hearth_runtime::TaskMonitor;
 use hearth_runtime::http_server::{self, Bounds, LARGEST_BODY};
 use hearth_signer_process::Refusal;
 use hearth_types::{
-    ChainSpec, Duty, OperatorIndex, Proposal, SignatureBytes, SigningRoot, Slot, UnixMillis,
-    ValidatorPubkey,
+    ChainSpec, Duty, MINUTE_MS, OperatorIndex, Proposal, SignatureBytes, SigningRoot, Slot,
+    UnixMillis, ValidatorPubkey,
 };
 use serde_json::json;
 use tokio::sync::{mpsc, watch};
@@ -53,7 +53,7 @@ use crate::task_result::TaskResult;
 
 /// A client is reported as silent after an epoch without requests, but never sooner than this. On a
 /// chain with short epochs, a client doesn't send requests in every epoch.
-const MIN_REPORTED_SILENCE_MS: u64 = 60_000;
+const MIN_REPORTED_SILENCE_MS: u64 = MINUTE_MS;
 /// Size limit for the body of a forwarded request. It fits the indexes or keys of a few thousand
 /// validators.
 const MAX_FORWARDED_BODY_BYTES: usize = 1 << 20;
@@ -130,7 +130,7 @@ impl ClientHandle {
         if silent_ms <= epoch_ms.max(MIN_REPORTED_SILENCE_MS) {
             return None;
         }
-        Some(silent_ms / 60_000)
+        Some(silent_ms / MINUTE_MS)
     }
 
     /// Serves the API until the returned guard is dropped. If there is a `token`, every request

@@ -22,15 +22,15 @@ mod tests;
 use std::collections::BTreeSet;
 
 use hearth_obol_duties::DRILL_MS;
-use hearth_types::{Epoch, OperatorIndex, UnixMillis};
+use hearth_types::{DAY_MS, Epoch, HOUR_MS, MINUTE_MS, OperatorIndex, UnixMillis};
 
 pub use crate::wire::absence_note::{AbsenceId, AbsenceNote, AbsenceReason, AbsenceStage};
 pub use board::{AbsenceBoard, KnownAbsence};
 
 /// Time in which enough operators must permit an absence.
-const PERMISSION_TIMEOUT_MS: u64 = 60_000;
+const PERMISSION_TIMEOUT_MS: u64 = MINUTE_MS;
 /// Shortest delay before a failed request is repeated.
-const MIN_RETRY_DELAY_MS: u64 = 60_000;
+const MIN_RETRY_DELAY_MS: u64 = MINUTE_MS;
 /// Longest random addition to that delay, so that two operators whose requests collided don't
 /// collide again.
 const MAX_RETRY_JITTER_MS: u64 = 240_000;
@@ -45,9 +45,9 @@ const RESTART_MS: u64 = 150_000;
 /// Number of epochs among which a random start is chosen.
 const RANDOM_START_EPOCHS: u64 = 8;
 /// Longest absence that an operator may announce.
-const MAX_ANNOUNCED_ABSENCE_MS: u64 = 72 * 3_600_000;
+const MAX_ANNOUNCED_ABSENCE_MS: u64 = 72 * HOUR_MS;
 /// Time that the other operators have to agree to a proposed drill.
-const DRILL_PROPOSAL_TIMEOUT_MS: u64 = 24 * 3_600_000;
+const DRILL_PROPOSAL_TIMEOUT_MS: u64 = DAY_MS;
 
 /// Absence that this operator wants.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -4,14 +4,12 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
-use hearth_types::UnixMillis;
+use hearth_types::{HOUR_MS, UnixMillis};
 use jiff::civil::{Date, Time};
 use jiff::tz::Offset;
 use jiff::{Timestamp, ToSpan};
 use thiserror::Error;
 
-/// Milliseconds of an hour.
-pub const HOUR_MS: u64 = 3_600_000;
 /// Hours of a day.
 pub const DAY_HOURS: u64 = 24;
 /// Days of the next month in which operators can still add to the report of a month.

@@ -7,7 +7,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    ACTIVATION_BALANCE_GWEI, Epoch, ExecutionAddress, GWEI_PER_ETH, Gwei, Root, ValidatorIndex,
+    ValidatorPubkey,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -20,9 +23,7 @@ pub const CONSOLIDATION_CONTRACT: ExecutionAddress = ExecutionAddress::new(
     *b"\x00\x00\xbb\xdd\xc7\xce\x48\x86\x42\xfb\x57\x9f\x8b\x00\xf3\xa5\x90\x00\x72\x51",
 );
 
-const ETH: u64 = 1_000_000_000;
-const MIN_ACTIVATION_BALANCE: u64 = 32 * ETH;
-const MAX_EFFECTIVE_BALANCE_ELECTRA: u64 = 2_048 * ETH;
+const MAX_EFFECTIVE_BALANCE_ELECTRA: u64 = 2_048 * GWEI_PER_ETH;
 const MAX_PENDING_PARTIALS_PER_WITHDRAWALS_SWEEP: usize = 8;
 
 /// The spec constants that can differ between chains. The defaults are mainnet's.
@@ -57,9 +58,9 @@ impl Default for Constants {
             withdrawability_delay: 256,
             withdrawals_limit: 1 << 27,
             consolidations_limit: 1 << 18,
-            min_churn: 128 * ETH,
+            min_churn: 128 * GWEI_PER_ETH,
             churn_quotient: 1 << 16,
-            max_exit_churn: 256 * ETH,
+            max_exit_churn: 256 * GWEI_PER_ETH,
         }
     }
 }
@@ -133,11 +134,11 @@ impl Validator {
     }
 
     pub(crate) fn max_effective_balance(&self) -> u64 {
-        if self.has_prefix(2) { MAX_EFFECTIVE_BALANCE_ELECTRA } else { MIN_ACTIVATION_BALANCE }
+        if self.has_prefix(2) { MAX_EFFECTIVE_BALANCE_ELECTRA } else { ACTIVATION_BALANCE_GWEI }
     }
 
     fn round_effective_balance(&mut self) {
-        let rounded = self.balance - self.balance % ETH;
+        let rounded = self.balance - self.balance % GWEI_PER_ETH;
         self.effective_balance = Gwei::new(rounded.min(self.max_effective_balance()));
     }
 
@@ -279,10 +280,10 @@ impl State {
         // A partial withdrawal, which only a compounding validator can make from its balance above
         // 32 ETH.
         let excess =
-            validator.balance.saturating_sub(MIN_ACTIVATION_BALANCE).saturating_sub(pending);
+            validator.balance.saturating_sub(ACTIVATION_BALANCE_GWEI).saturating_sub(pending);
         require((self.withdrawals.len() as u64) < self.constants.withdrawals_limit)?;
         require(
-            validator.has_prefix(2) && validator.effective_balance.get() >= MIN_ACTIVATION_BALANCE,
+            validator.has_prefix(2) && validator.effective_balance.get() >= ACTIVATION_BALANCE_GWEI,
         )?;
         require(excess > 0)?;
 
@@ -306,7 +307,7 @@ impl State {
         credentials[0] = 2;
         validator.withdrawal_credentials = Root::new(credentials);
 
-        let excess = validator.balance.saturating_sub(MIN_ACTIVATION_BALANCE);
+        let excess = validator.balance.saturating_sub(ACTIVATION_BALANCE_GWEI);
         validator.balance -= excess;
         Some(Effect::Switched(index, excess))
     }
@@ -320,7 +321,7 @@ impl State {
         let first = self.first_exit();
         let (_, churn) = self.churn_limits();
         require((self.consolidations.len() as u64) < self.constants.consolidations_limit)?;
-        require(churn > MIN_ACTIVATION_BALANCE)?;
+        require(churn > ACTIVATION_BALANCE_GWEI)?;
 
         let (source_index, source) = self.active(source)?;
         let (target_index, target) = self.active(target)?;
@@ -365,8 +366,8 @@ impl State {
             let effective = validator.effective_balance.get();
             // Hysteresis: the balance must be over 0.25 ETH below the effective balance, or over
             // 1.25 ETH above it.
-            if balance.saturating_add(ETH / 4) < effective
-                || effective.saturating_add(5 * ETH / 4) < balance
+            if balance.saturating_add(GWEI_PER_ETH / 4) < effective
+                || effective.saturating_add(5 * GWEI_PER_ETH / 4) < balance
             {
                 validator.round_effective_balance();
             }
@@ -384,10 +385,10 @@ impl State {
             self.withdrawals.pop_front();
             if let Some(validator) = self.validators.get_mut(&validator_index)
                 && validator.exit_epoch == Epoch::FAR_FUTURE
-                && validator.effective_balance.get() >= MIN_ACTIVATION_BALANCE
-                && validator.balance > MIN_ACTIVATION_BALANCE
+                && validator.effective_balance.get() >= ACTIVATION_BALANCE_GWEI
+                && validator.balance > ACTIVATION_BALANCE_GWEI
             {
-                let amount = amount.get().min(validator.balance - MIN_ACTIVATION_BALANCE);
+                let amount = amount.get().min(validator.balance - ACTIVATION_BALANCE_GWEI);
                 validator.balance -= amount;
                 paid.push((validator_index, amount));
             }
@@ -424,7 +425,7 @@ impl State {
     fn churn_limits(&self) -> (u64, u64) {
         let Constants { min_churn, churn_quotient, max_exit_churn, .. } = self.constants;
         let churn = min_churn.max(self.total_active_balance / churn_quotient.max(1));
-        let churn = churn - churn % ETH;
+        let churn = churn - churn % GWEI_PER_ETH;
         (churn.min(max_exit_churn), churn.saturating_sub(max_exit_churn))
     }
 }
@@ -517,7 +518,7 @@ mod tests {
     /// Answers in the first epoch in which a validator with 34.5 ETH can make requests.
     fn answers() -> Value {
         let entry = |index: &str, key| {
-            let validator = Validator::new(key, credentials(2, 0xaa), 34 * ETH);
+            let validator = Validator::new(key, credentials(2, 0xaa), 34 * GWEI_PER_ETH);
             let validator = Validator { activation_epoch: Epoch::new(44), ..validator };
             json!({ "index": index, "balance": "34500000000", "validator": validator })
         };
@@ -567,8 +568,8 @@ mod tests {
             (of(1, "activation_epoch"), json!("300"), "withdraw exit move"),
             (of(1, "activation_epoch"), json!("301"), "withdraw exit"),
             (of(1, "exit_epoch"), json!("900"), "withdraw exit"),
-            ("/withdrawals".into(), json!([pending("0", ETH)]), "withdraw"),
-            ("/withdrawals".into(), json!([pending("0", 5 * ETH / 2)]), ""),
+            ("/withdrawals".into(), json!([pending("0", GWEI_PER_ETH)]), "withdraw"),
+            ("/withdrawals".into(), json!([pending("0", 5 * GWEI_PER_ETH / 2)]), ""),
             ("/withdrawals".into(), json!([pending("1", 1), pending("1", 1)]), "exit move"),
             (
                 "/consolidations".into(),
@@ -601,20 +602,27 @@ mod tests {
         let [source, target] = [0, 1].map(ValidatorIndex::new);
         let mut state = read(&answers()).state().unwrap();
         state.process(OWNER, Request::Consolidation(SOURCE, TARGET)).unwrap();
-        state.process(OWNER, Request::Withdrawal(TARGET, 100 * ETH)).unwrap();
+        state.process(OWNER, Request::Withdrawal(TARGET, 100 * GWEI_PER_ETH)).unwrap();
         let mut at = |epoch| {
             state.epoch = Epoch::new(epoch);
             (state.process_pending_consolidations(), state.pay_partial_withdrawals())
         };
         assert_eq!(at(560), (vec![], vec![]));
-        assert_eq!(at(561), (vec![], vec![(target, 5 * ETH / 2)]), "the amount is cut down");
+        assert_eq!(
+            at(561),
+            (vec![], vec![(target, 5 * GWEI_PER_ETH / 2)]),
+            "the amount is cut down"
+        );
         assert_eq!(
             at(562),
-            (vec![(source, target, 34 * ETH)], vec![]),
+            (vec![(source, target, 34 * GWEI_PER_ETH)], vec![]),
             "34 ETH need two epochs of churn"
         );
         state.process_effective_balance_updates();
         let balances = state.validators.values().map(|it| (it.balance, it.effective_balance.get()));
-        assert_eq!(Vec::from_iter(balances), [(ETH / 2, 0), (66 * ETH, 66 * ETH)]);
+        assert_eq!(
+            Vec::from_iter(balances),
+            [(GWEI_PER_ETH / 2, 0), (66 * GWEI_PER_ETH, 66 * GWEI_PER_ETH)]
+        );
     }
 }

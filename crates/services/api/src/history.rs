@@ -1,6 +1,6 @@
 //! Duty statistics for the last day, week or month, broken down by time, validator and operator.
 
-use hearth_types::{ClusterId, ValidatorIndex};
+use hearth_types::{ClusterId, HOUR_MS, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 /// Period that a history covers.
@@ -16,8 +16,6 @@ pub enum Period {
     /// 30 days, by the day.
     Month,
 }
-
-const HOUR_MS: u64 = 3_600_000;
 
 impl Period {
     /// All periods, shortest first.

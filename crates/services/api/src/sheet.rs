@@ -2,14 +2,14 @@
 //! transactions use the same form.
 
 use hearth_text::text;
-use hearth_types::Wei;
+use hearth_types::{MINUTE_MS, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::earnings::Coin;
 use crate::wallet::Transaction;
 
 /// Five mainnet blocks. A wallet's usual fee gets a transaction included within this time.
-const BLOCK_MS: u64 = 60_000;
+const BLOCK_MS: u64 = MINUTE_MS;
 
 /// The confirmation for a transaction: what it does, who pays whom, and the risks.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

@@ -14,7 +14,7 @@
 
 pub use hearth_model::mode::Mode;
 use hearth_text::{capitalized, text};
-use hearth_types::{ClusterId, DutyKind, ManagedClient, Slot};
+use hearth_types::{ClusterId, DutyKind, HOUR_MS, MINUTE_MS, ManagedClient, Slot};
 use serde::{Deserialize, Serialize};
 
 use crate::absence::AbsencesView;
@@ -730,7 +730,7 @@ pub const NAME_BYTES: usize = 32;
 /// Maximum length of other untrusted text, in bytes.
 pub const TEXT_BYTES: usize = 300;
 /// The longest delay between the end of a downtime and its alert.
-const LATEST_AWAY_ALERT_MS: u64 = 2 * 3_600_000;
+const LATEST_AWAY_ALERT_MS: u64 = 2 * HOUR_MS;
 
 impl NodeView {
     /// Name of the node's network, if it is known.
@@ -876,7 +876,7 @@ impl NodeView {
                 // Check that the alert is about the stored downtime. It could be about a later one
                 // that was too short to be stored, which would have begun after the stored one
                 // ended.
-                let began_ms = alert.since_ms.saturating_sub(minutes.saturating_mul(60_000));
+                let began_ms = alert.since_ms.saturating_sub(minutes.saturating_mul(MINUTE_MS));
                 let is_same = |absence: &Downtime| {
                     began_ms <= absence.to_ms.saturating_add(LATEST_AWAY_ALERT_MS)
                 };
@@ -940,14 +940,13 @@ mod tests {
 
     #[test]
     fn short_absence_is_not_the_long_one_that_was_told() {
-        const HOUR: u64 = 3_600_000;
         let mut view = NodeView::default();
-        let night = Downtime { to_ms: 8 * HOUR, told: true, ..Downtime::default() };
+        let night = Downtime { to_ms: 8 * HOUR_MS, told: true, ..Downtime::default() };
         view.node.incidents.absence = Some(night);
         for (name, minutes, since_ms, told) in [
-            ("the night", 480, 9 * HOUR, true),
-            ("the night, after some crashes without a duty", 720, 13 * HOUR, true),
-            ("twenty minutes on the next day", 20, 33 * HOUR, false),
+            ("the night", 480, 9 * HOUR_MS, true),
+            ("the night, after some crashes without a duty", 720, 13 * HOUR_MS, true),
+            ("twenty minutes on the next day", 20, 33 * HOUR_MS, false),
         ] {
             let alert: Alert = serde_json::from_value(json!({
                 "kind": {"code": "node_away", "minutes": minutes, "asleep": true, "missed": 4, "unknown": 0},

@@ -14,15 +14,13 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{Epoch, Gwei, Slot};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, Epoch, GWEI_PER_ETH, Gwei, Slot};
 
 use crate::error::{BeaconError, SpecProblem};
 use crate::network::optional_value;
 use crate::node::{BeaconNode, CONFIG};
 use crate::nodes::BeaconNodes;
 use crate::wire::Config;
-
-const ETH: u64 = 1_000_000_000;
 
 /// Speed of the deposit queue and of the activation after it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -50,11 +48,13 @@ impl QueuePace {
             NonZeroU64::new(limit(key, mainnet)?).ok_or(SpecProblem::OutOfRange(key))
         };
 
-        let stake = active.saturating_mul(limit("MIN_ACTIVATION_BALANCE", 32 * ETH)?);
-        let min_churn = limit("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * ETH)?;
+        let stake =
+            active.saturating_mul(limit("MIN_ACTIVATION_BALANCE", ACTIVATION_BALANCE_GWEI)?);
+        let min_churn = limit("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * GWEI_PER_ETH)?;
         let churn = min_churn.max(stake / above_zero("CHURN_LIMIT_QUOTIENT", 1 << 16)?);
-        let churn = churn - churn % above_zero("EFFECTIVE_BALANCE_INCREMENT", ETH)?;
-        let churn = churn.min(limit("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 256 * ETH)?);
+        let churn = churn - churn % above_zero("EFFECTIVE_BALANCE_INCREMENT", GWEI_PER_ETH)?;
+        let churn =
+            churn.min(limit("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 256 * GWEI_PER_ETH)?);
 
         Ok(Self {
             gwei_per_epoch: NonZeroU64::new(churn)
@@ -152,16 +152,16 @@ mod tests {
             ("mainnet", 1_000_000, 256),
             ("any number", u64::MAX, 256),
         ] {
-            assert_eq!(pace(active).gwei_per_epoch.get(), eth * ETH, "{name}");
+            assert_eq!(pace(active).gwei_per_epoch.get(), eth * GWEI_PER_ETH, "{name}");
         }
         let gnosis = [
             ("CHURN_LIMIT_QUOTIENT", 4_096),
-            ("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 64 * ETH),
+            ("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 64 * GWEI_PER_ETH),
         ];
         let pace = QueuePace::from_config(&config(&gnosis), 100_000).unwrap();
         assert_eq!(
             pace.gwei_per_epoch.get(),
-            64 * ETH,
+            64 * GWEI_PER_ETH,
             "the maximum counts, even below the minimum"
         );
     }
@@ -204,7 +204,7 @@ mod tests {
             ("on a busy day", vec![32; 9_600], 1_200),
         ] {
             assert_eq!(
-                pace.epochs_for(eth.into_iter().map(|eth| Gwei::new(eth * ETH))),
+                pace.epochs_for(eth.into_iter().map(|eth| Gwei::new(eth * GWEI_PER_ETH))),
                 epochs,
                 "{name}"
             );

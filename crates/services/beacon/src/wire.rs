@@ -10,8 +10,8 @@ use std::ops::Range;
 
 use hearth_duties::{ActivationStatus, ValidatorRecord};
 use hearth_types::{
-    AttestationData, CommitteeIndex, Epoch, ExecutionAddress, ForkVersion, Gwei, Root, Slot,
-    ValidatorIndex, ValidatorPubkey,
+    ACTIVATION_BALANCE_GWEI, AttestationData, CommitteeIndex, Epoch, ExecutionAddress, ForkVersion,
+    Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey,
 };
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer};
@@ -281,9 +281,6 @@ pub(crate) struct Client {
     pub(crate) name: String,
 }
 
-/// Source: consensus-specs, electra/beacon-chain.md.
-const MIN_ACTIVATION_BALANCE: Gwei = Gwei::new(32_000_000_000);
-
 /// Entry of `states/{id}/validators`.
 #[derive(Deserialize)]
 pub(crate) struct ValidatorEntry {
@@ -319,7 +316,7 @@ impl From<ValidatorEntry> for ValidatorRecord {
         let pending = entry.status.starts_with("pending_");
         // A validator also has this status for one epoch after its stake is complete.
         let lacks_stake = entry.status == "pending_initialized"
-            && effective_balance.is_none_or(|balance| balance < MIN_ACTIVATION_BALANCE);
+            && effective_balance.is_none_or(|balance| balance.get() < ACTIVATION_BALANCE_GWEI);
         let waiting = pending.then(|| match activation_epoch {
             _ if lacks_stake => ActivationStatus::Unfunded,
             Some(epoch) if epoch != Epoch::FAR_FUTURE => ActivationStatus::ScheduledFor(epoch),

@@ -184,12 +184,12 @@ fn describe_duties(cluster: &ClusterView) -> String {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::HOUR_MS;
     use serde_json::{Value, json};
 
     use super::*;
     use crate::message::tests::alert;
 
-    const HOUR: u64 = 3_600_000;
     const THURSDAY: LocalTime = LocalTime { day: 0, minute: DIGEST_MINUTE };
 
     #[test]
@@ -226,18 +226,18 @@ mod tests {
         let with = |alert: Alert| NodeView { alerts: vec![alert], ..NodeView::default() };
         assert_eq!(digest.take_message(0, THURSDAY, &view), None);
         digest.update(0, &with(alert(0)));
-        digest.update(2 * HOUR, &with(alert(HOUR)));
-        let message = digest.take_message(3 * HOUR, THURSDAY, &view).unwrap();
+        digest.update(2 * HOUR_MS, &with(alert(HOUR_MS)));
+        let message = digest.take_message(3 * HOUR_MS, THURSDAY, &view).unwrap();
         assert_eq!(message.text, "- Disk: resolved after 2 h 0 min\n- Disk: ongoing for 2 h 0 min");
-        digest.update(4 * HOUR, &with(alert(HOUR)));
-        let message = digest.take_message(24 * HOUR, THURSDAY, &view).unwrap();
+        digest.update(4 * HOUR_MS, &with(alert(HOUR_MS)));
+        let message = digest.take_message(24 * HOUR_MS, THURSDAY, &view).unwrap();
         assert_eq!(message.text, "- Disk: ongoing for 23 h 0 min");
-        digest.update(25 * HOUR, &view);
+        digest.update(25 * HOUR_MS, &view);
         assert_eq!(
-            digest.take_message(48 * HOUR, THURSDAY, &view).unwrap().text,
+            digest.take_message(48 * HOUR_MS, THURSDAY, &view).unwrap().text,
             "- Disk: resolved after 24 h 0 min"
         );
-        assert_eq!(digest.take_message(72 * HOUR, THURSDAY, &view), None);
+        assert_eq!(digest.take_message(72 * HOUR_MS, THURSDAY, &view), None);
     }
 
     #[test]

@@ -6,11 +6,12 @@ use hearth_api::health::HealthState;
 use hearth_api::ssv_operator::OwnPart;
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView};
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
 /// Time between two calls to the monitoring service.
-const HEARTBEAT_INTERVAL_MS: u64 = 5 * 60_000;
+const HEARTBEAT_INTERVAL_MS: u64 = 5 * MINUTE_MS;
 /// Time between a failed call and the next one.
-const HEARTBEAT_RETRY_MS: u64 = 60_000;
+const HEARTBEAT_RETRY_MS: u64 = MINUTE_MS;
 
 /// Decides when to call the monitoring service. It does no I/O, and callers pass in the time.
 #[derive(Debug, Default)]

@@ -2,6 +2,7 @@
 
 use hearth_api::alerts::{Alert, AlertChange, Severity};
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 use serde_json::{Value, json};
 
 /// Maximum length on Discord. Source: "Execute Webhook", `content`.
@@ -185,7 +186,7 @@ fn escape_and_truncate(
 }
 
 pub(crate) fn format_duration(ms: u64) -> String {
-    let minutes = ms / 60_000;
+    let minutes = ms / MINUTE_MS;
     match (minutes / 60, minutes % 60) {
         (0, 0) => text!("time.underMinute"),
         (0, minutes) => text!("time.wholeMinutes", n = minutes),

@@ -8,6 +8,7 @@
 use std::collections::VecDeque;
 
 use hearth_api::alerts::{Alert, AlertChange, Severity};
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 use crate::message::{AlertMessage, AlertMessageKind};
 use crate::sender::DeliveryError;
@@ -15,15 +16,15 @@ use crate::sender::DeliveryError;
 /// Delays between attempts. The last delay is used for all further attempts.
 const RETRY_DELAYS_MS: [u64; 4] = [5_000, 30_000, 120_000, 600_000];
 /// Messages that cannot be delivered within this time are dropped.
-const MAX_MESSAGE_AGE_MS: u64 = 24 * 3_600_000;
+const MAX_MESSAGE_AGE_MS: u64 = DAY_MS;
 /// Maximum undelivered messages. The oldest are dropped.
 const MAX_MESSAGES: usize = 64;
 
 /// The longest delay that a server can request.
-const MAX_RETRY_AFTER_MS: u64 = 3_600_000;
+const MAX_RETRY_AFTER_MS: u64 = HOUR_MS;
 /// If the clock is set back by more than this, all messages are retried at once. A smaller
 /// correction just makes the current delay longer.
-const MAX_CLOCK_CORRECTION_MS: u64 = 60_000;
+const MAX_CLOCK_CORRECTION_MS: u64 = MINUTE_MS;
 
 /// Result of one attempt to deliver a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -407,14 +408,13 @@ mod tests {
 
     #[test]
     fn messages_are_not_delayed_by_a_clock_that_is_set_back() {
-        const HOUR: u64 = 3_600_000;
         for outcome in [FAILED, DeliveryAttempt::Refused, DeliveryAttempt::Arrived] {
             let mut outbox = Outbox::default();
-            outbox.push_alert_change(2 * HOUR, &began("a"));
-            assert!(outbox.start_delivery(2 * HOUR).is_some());
-            outbox.finish_delivery(2 * HOUR, outcome);
-            outbox.push_alert_change(HOUR, &began("b"));
-            assert!(outbox.start_delivery(HOUR).is_some(), "{outcome:?}");
+            outbox.push_alert_change(2 * HOUR_MS, &began("a"));
+            assert!(outbox.start_delivery(2 * HOUR_MS).is_some());
+            outbox.finish_delivery(2 * HOUR_MS, outcome);
+            outbox.push_alert_change(HOUR_MS, &began("b"));
+            assert!(outbox.start_delivery(HOUR_MS).is_some(), "{outcome:?}");
         }
     }
 

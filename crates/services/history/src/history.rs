@@ -38,7 +38,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::history::{Effectiveness, HistoryReply, HistoryRequest};
 use hearth_api::performance::{PerformanceReply, VoteSums, WatchRequest, WatchedValidator};
 use hearth_text::text;
-use hearth_types::{ClusterId, ValidatorIndex};
+use hearth_types::{ClusterId, HOUR_MS, ValidatorIndex};
 use tokio::sync::oneshot;
 
 pub use absence::{AbsenceHour, CheckedEpochs};
@@ -48,7 +48,7 @@ pub(crate) use earnings::Proposals;
 pub use earnings::{BalanceUpdate, Balances, Milestones};
 pub use hours::HourCounts;
 pub use nicknames::Nicknames;
-use store::{HOUR_MS, Store, is_damaged};
+use store::{Store, is_damaged};
 
 /// Name of the file in the data directory.
 const FILE_NAME: &str = "history.sqlite";

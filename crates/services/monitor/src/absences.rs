@@ -9,10 +9,10 @@ use hearth_api::absence::{AbsenceReason, AwayReply};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_home::clock;
 use hearth_text::text;
-use hearth_types::{ClusterId, UnixMillis};
+use hearth_types::{ClusterId, HOUR_MS, UnixMillis};
 
 /// The longest absence that the user can announce.
-const MAX_ABSENCE_MS: u64 = 72 * 3_600_000;
+const MAX_ABSENCE_MS: u64 = 72 * HOUR_MS;
 
 /// Agrees on absences with the other operators of one cluster.
 pub trait ClusterAbsences: Send + Sync {

@@ -6,10 +6,10 @@ use hearth_api::charter::{
     VoteBudget,
 };
 use hearth_text::text;
+use hearth_types::HOUR_MS;
 
 /// The length of the month for which the allowed misses are shown: 30 days.
 const MONTH_MS: u64 = 30 * 24 * HOUR_MS;
-const HOUR_MS: u64 = 3_600_000;
 /// 100% in basis points, the unit of a charter's targets.
 const BASIS_POINTS: u64 = 10_000;
 

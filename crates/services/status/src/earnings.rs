@@ -12,16 +12,12 @@
 mod text;
 
 use hearth_api::earnings::MissCost;
-use hearth_types::{ChainSpec, Gwei};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, ChainSpec, GWEI_PER_ETH, Gwei};
 
 pub(crate) use text::describe_earnings;
 
-/// One ether in Gwei.
-pub(crate) const ETHER: u64 = 1_000_000_000;
-/// `MIN_ACTIVATION_BALANCE`: the chain withdraws everything above it if rewards do not compound.
-const STAKE: u64 = 32 * ETHER;
 /// `MAX_EFFECTIVE_BALANCE_ELECTRA`: the chain withdraws everything above it if rewards compound.
-pub(crate) const COMPOUNDING_STAKE: u64 = 2_048 * ETHER;
+pub(crate) const COMPOUNDING_STAKE: u64 = 2_048 * GWEI_PER_ETH;
 
 /// The weights below are fractions of a base reward, with this denominator.
 const WEIGHT_DENOMINATOR: u64 = 64;
@@ -42,7 +38,7 @@ pub(crate) const MAX_LEAK_DIVISOR: u64 = 1_024;
 const TOLERANCE: u64 = 2;
 /// The largest requested withdrawal that may be mistaken for a penalty, if the node has read
 /// neither its block nor the request.
-const MAX_UNNOTICED_WITHDRAWAL: u64 = ETHER / 100;
+const MAX_UNNOTICED_WITHDRAWAL: u64 = GWEI_PER_ETH / 100;
 
 /// A chain's reward rates, in Gwei.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -115,9 +111,12 @@ impl RewardRates {
     /// balance. If they have more, real rewards are lower than these rates: by a third at an
     /// average of 72 ETH.
     pub fn new(spec: &ChainSpec, validators: u64) -> Self {
-        let total = validators.max(spec.preset.genesis_validators).max(1).saturating_mul(STAKE);
-        let base = ETHER.saturating_mul(spec.preset.base_reward_factor) / total.isqrt();
-        let base_per_slot = base.saturating_mul(total / ETHER) / spec.slots_per_epoch();
+        let total = validators
+            .max(spec.preset.genesis_validators)
+            .max(1)
+            .saturating_mul(ACTIVATION_BALANCE_GWEI);
+        let base = GWEI_PER_ETH.saturating_mul(spec.preset.base_reward_factor) / total.isqrt();
+        let base_per_slot = base.saturating_mul(total / GWEI_PER_ETH) / spec.slots_per_epoch();
         Self {
             base,
             sync_message: weighted(base_per_slot, SYNC_REWARD_WEIGHT)
@@ -173,9 +172,10 @@ impl RewardRates {
         let earned = change.saturating_add(signed(withdrawn.get()));
         // Allow half an ether for proposals. Blocks earn far less than that, and a deposit is at
         // least twice as much.
-        let max_earned = if proposed { gain.saturating_add(signed(ETHER / 2)) } else { gain };
+        let max_earned =
+            if proposed { gain.saturating_add(signed(GWEI_PER_ETH / 2)) } else { gain };
         // An exited validator still gets the rewards of its last duties.
-        let is_final_reward = !after.earns && earned.unsigned_abs() < ETHER / 2;
+        let is_final_reward = !after.earns && earned.unsigned_abs() < GWEI_PER_ETH / 2;
         if is_final_reward
             || (lowest_plausible_earnings(before, after, interval, gain, loss)..=max_earned)
                 .contains(&earned)
@@ -245,7 +245,7 @@ impl RewardRates {
     }
 
     const fn base_reward(&self, effective: Gwei) -> u64 {
-        self.base.saturating_mul(effective.get() / ETHER)
+        self.base.saturating_mul(effective.get() / GWEI_PER_ETH)
     }
 }
 
@@ -272,7 +272,7 @@ fn may_hide_withdrawal(before: Gwei, after: &Account, gain: i64, loss: i64) -> b
         0 => return false,
         2 if gain.saturating_add(loss) > signed(MAX_UNNOTICED_WITHDRAWAL) => return true,
         2 => signed(COMPOUNDING_STAKE),
-        _ => signed(STAKE),
+        _ => signed(ACTIVATION_BALANCE_GWEI),
     };
     let was_above = signed(before.get()).saturating_add(gain).saturating_add(loss) >= sweep_limit;
     was_above && signed(after.balance.get()) <= sweep_limit.saturating_add(gain)
@@ -294,7 +294,7 @@ fn lowest_plausible_earnings(
     // turns the excess balance into a pending deposit.
     let before = signed(before.get());
     let now = signed(after.balance.get());
-    let stake = signed(STAKE);
+    let stake = signed(ACTIVATION_BALANCE_GWEI);
     let at_stake = (stake.saturating_sub(loss)..=stake.saturating_add(gain)).contains(&now);
     if at_stake && before > stake.saturating_add(gain) {
         return -loss;

@@ -3,14 +3,14 @@
 
 use std::collections::VecDeque;
 
-const MINUTE: u64 = 60_000;
-const DAY: u64 = 24 * 60 * MINUTE;
+use hearth_types::{DAY_MS, MINUTE_MS};
+
 /// Time between two stored samples.
-const SAMPLE_INTERVAL_MS: u64 = 10 * MINUTE;
+const SAMPLE_INTERVAL_MS: u64 = 10 * MINUTE_MS;
 /// The most samples that are kept, which cover two days.
 const MAX_SAMPLES: usize = 288;
 /// A forecast needs samples over at least this long. A shorter span only shows daily fluctuations.
-const MIN_SPAN_MS: u64 = 6 * 60 * MINUTE;
+const MIN_SPAN_MS: u64 = 6 * 60 * MINUTE_MS;
 /// No forecast is given if the disk would last longer than this.
 const MAX_FORECAST_DAYS: u64 = 365;
 
@@ -37,7 +37,7 @@ impl FillTrend {
         }
 
         // The free space divided by the daily usage, which is `used / span`.
-        let free_mib_days = u128::from(free_mib) * u128::from(span) / u128::from(DAY);
+        let free_mib_days = u128::from(free_mib) * u128::from(span) / u128::from(DAY_MS);
         let days = free_mib_days.checked_div(u128::from(used))?;
         u32::try_from(days).ok().filter(|days| u64::from(*days) <= MAX_FORECAST_DAYS)
     }
@@ -45,21 +45,22 @@ impl FillTrend {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::HOUR_MS;
+
     use super::*;
 
     #[test]
     fn shrinking_free_space_gives_the_days_until_the_disk_is_full() {
-        const HOUR: u64 = 60 * MINUTE;
         for (name, samples, expected) in [
             ("one sample", vec![(0, 100)], None),
-            ("too short", vec![(0, 100_000), (5 * HOUR, 10)], None),
-            ("a gigabyte a day", vec![(0, 20_024), (24 * HOUR, 19_000)], Some(18)),
-            ("a gigabyte in six hours", vec![(0, 5_024), (6 * HOUR, 4_000)], Some(0)),
-            ("it grows", vec![(0, 100), (24 * HOUR, 200)], None),
-            ("it stays", vec![(0, 100), (24 * HOUR, 100)], None),
-            ("years", vec![(0, 1_000_000), (24 * HOUR, 999_999)], None),
-            ("a clock set back", vec![(24 * HOUR, 100), (0, 90)], None),
-            ("huge", vec![(0, u64::MAX), (24 * HOUR, u64::MAX / 2)], Some(0)),
+            ("too short", vec![(0, 100_000), (5 * HOUR_MS, 10)], None),
+            ("a gigabyte a day", vec![(0, 20_024), (24 * HOUR_MS, 19_000)], Some(18)),
+            ("a gigabyte in six hours", vec![(0, 5_024), (6 * HOUR_MS, 4_000)], Some(0)),
+            ("it grows", vec![(0, 100), (24 * HOUR_MS, 200)], None),
+            ("it stays", vec![(0, 100), (24 * HOUR_MS, 100)], None),
+            ("years", vec![(0, 1_000_000), (24 * HOUR_MS, 999_999)], None),
+            ("a clock set back", vec![(24 * HOUR_MS, 100), (0, 90)], None),
+            ("huge", vec![(0, u64::MAX), (24 * HOUR_MS, u64::MAX / 2)], Some(0)),
         ] {
             let mut trend = FillTrend::default();
             let forecast = samples.into_iter().map(|(at, free)| trend.add_sample(at, free));

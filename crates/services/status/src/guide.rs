@@ -20,14 +20,12 @@ use hearth_api::keys::{KeysReply, OperatorKeyFacts};
 use hearth_api::setup::SetupStepKind;
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_text::text;
-use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ClusterId, MINUTE_MS, ValidatorIndex, ValidatorPubkey};
 
 pub use activation::is_after_unknown_fork;
 pub use cluster_steps::CLUSTER_STEPS;
 pub use shared_stake::MemberTurn;
 pub use steps::{clients as clients_step, is_connecting, step as setup_step};
-
-const MINUTE_MS: u64 = 60_000;
 
 /// The facts that the guide needs and that aren't in the view. They come from the node's files and
 /// its lobby.

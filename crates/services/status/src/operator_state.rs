@@ -8,7 +8,7 @@ use hearth_api::duty::Mark;
 use hearth_api::self_report::{IdleReason, SelfReport};
 use hearth_api::view::{ClusterView, OperatorState, OperatorStatus};
 use hearth_text::text;
-use hearth_types::DutyKind;
+use hearth_types::{DAY_MS, DutyKind};
 
 /// A longer round-trip time counts as slow.
 pub(crate) const SLOW_MS: u32 = 235;
@@ -75,7 +75,7 @@ pub fn describe_self_report(
     now_ms: u64,
     local: impl Fn(u64) -> String,
 ) -> SelfReport {
-    const LONGEST_WAIT_MS: u64 = 30 * 86_400_000;
+    const LONGEST_WAIT_MS: u64 = 30 * DAY_MS;
     let until_ms = report
         .until_ms
         .filter(|until| (1..=LONGEST_WAIT_MS).contains(&until.saturating_sub(now_ms)));

@@ -7,9 +7,9 @@
 use hearth_api::earnings::Coin;
 use hearth_api::performance::{PerformanceReply, PerformanceResult, VoteSums};
 use hearth_text::text;
-use hearth_types::{AttestationReward, Gwei, ValidatorIndex};
+use hearth_types::{AttestationReward, GWEI_PER_ETH, Gwei, ValidatorIndex};
 
-use crate::earnings::{COMPOUNDING_STAKE, ETHER, MAX_LEAK_DIVISOR};
+use crate::earnings::{COMPOUNDING_STAKE, MAX_LEAK_DIVISOR};
 
 /// A comparison needs at least this many attestations on each side.
 const MIN_VOTES: i64 = 500;
@@ -47,7 +47,7 @@ pub fn vote_rewards(
         earned: paid.total(),
         ideal: ideal.total(),
         saved: if is_saved { paid.total().saturating_add(avoided) } else { 0 },
-        stake: signed(stake.get() / ETHER),
+        stake: signed(stake.get() / GWEI_PER_ETH),
         ..VoteSums::default()
     })
 }
@@ -148,7 +148,7 @@ fn yearly(sums: &VoteSums, epoch_ms: Option<u64>) -> PerformanceResult {
         return unknown(name, text!("performance.earned.none"));
     };
     // Each attestation stands for the stake of its validator in one epoch.
-    let staked = i128::from(sums.stake) * i128::from(ETHER) * i128::from(epoch_ms);
+    let staked = i128::from(sums.stake) * i128::from(GWEI_PER_ETH) * i128::from(epoch_ms);
     let in_a_year = |gwei: i64| format!("{:.2}", 100.0 * ratio(i128::from(gwei) * YEAR_MS, staked));
     let detail = text!("performance.yearly.detail", ideal = in_a_year(sums.ideal));
     PerformanceResult { name, value: format!("{}%", in_a_year(sums.earned)), detail }

@@ -6,6 +6,7 @@ use hearth_api::feature::Feature;
 use hearth_api::restart::RestartTime;
 use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeState, NodeView};
 use hearth_text::text;
+use hearth_types::{HOUR_MS, MINUTE_MS};
 
 use crate::operator_state::absence_sentence;
 
@@ -16,8 +17,6 @@ pub const RESTART_MS: u64 = 120_000;
 /// At most this many block proposals by SSV committees may delay a restart per hour. There is a
 /// limit because any account can add validators to a committee.
 const MAX_AWAITED_BLOCKS: usize = 3;
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 3_600_000;
 
 /// The times of the SSV committees' proposals that were a reason to delay a restart in the last
 /// hour.
@@ -189,13 +188,12 @@ mod tests {
 
     const SLOT_MS: u64 = 12_000;
     const EPOCH_MS: u64 = 32 * SLOT_MS;
-    const MINUTE: u64 = 60_000;
     /// Start of an epoch.
     const NOW: u64 = 1_000 * EPOCH_MS;
 
     /// Cluster of four that needs three, with the times of its next duties in minutes from [`NOW`].
     fn cluster(others: usize, duty: Option<u64>, block: Option<u64>) -> ClusterView {
-        let at = |minutes: u64| NOW + minutes * MINUTE;
+        let at = |minutes: u64| NOW + minutes * MINUTE_MS;
         let seat = |position: usize| OperatorStatus {
             number: u8::try_from(position).unwrap(),
             me: position == 0,
@@ -216,7 +214,7 @@ mod tests {
 
     /// Cluster in which an operator is absent for nine minutes.
     fn with_absence(operator: u8) -> ClusterView {
-        let until_ms = NOW + 9 * MINUTE;
+        let until_ms = NOW + 9 * MINUTE_MS;
         let reason = AbsenceReason::Restart;
         let absence = OperatorAbsence { operator, reason, from_ms: NOW, until_ms, agreed: true };
         let absences = AbsencesView { current: vec![absence], ..AbsencesView::default() };
@@ -247,7 +245,7 @@ mod tests {
 
     #[test]
     fn restart_avoids_duties_that_need_this_node() {
-        let at = |minutes: u64| NOW + minutes * MINUTE;
+        let at = |minutes: u64| NOW + minutes * MINUTE_MS;
         let end = NOW + EPOCH_MS;
         let refusing = ClusterView { refuses: Some("r".into()), ..cluster(2, Some(1), Some(1)) };
         for (name, clusters, now_ms, expected) in [

@@ -2,12 +2,12 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use hearth_types::UnixMillis;
+use hearth_types::{MINUTE_MS, UnixMillis};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
 /// If two events that are normally seconds apart are further apart than this, the computer slept.
-pub const SLEEP_THRESHOLD_MS: u64 = 60_000;
+pub const SLEEP_THRESHOLD_MS: u64 = MINUTE_MS;
 
 /// The current time on this computer. A clock that is set before 1970 reads as 1970, when no duty
 /// is due.

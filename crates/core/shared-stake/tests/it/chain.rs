@@ -13,7 +13,7 @@ use hearth_types::{
 /// The model counts in plain numbers, so that an overflow fails the test.
 pub(crate) const ETH: u128 = Wei::ETH.get();
 pub(crate) const HOODI: u64 = 560_048;
-pub(crate) const GWEI: u128 = 1_000_000_000;
+pub(crate) const GWEI: u128 = Wei::GWEI.get();
 pub(crate) const DEPOSIT_CONTRACT: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
 
 /// Account of a member. Number 0 is the wallet in the plan.

@@ -10,6 +10,7 @@ use hearth_api::clients::{
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_status::{ClusterPresence, NodePresence};
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 use tokio::sync::{mpsc, oneshot};
 
 use super::catalogue_cache::CatalogueCache;
@@ -18,11 +19,11 @@ use super::replacements::{
     Outcome, approve_updates, cancel, change_options, implied_files, proceed, resync_effect,
 };
 use super::{Host, Manager, blocking};
+use crate::now_ms;
 use crate::offer::{NodeFacts, Plan, plan};
 use crate::ports::Ports;
 use crate::setup::{Setup, Wanted};
 use crate::supply::ReleaseCache;
-use crate::{MINUTE_MS, now_ms};
 
 type Reply<T> = oneshot::Sender<Result<T, UiError>>;
 

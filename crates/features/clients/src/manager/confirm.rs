@@ -4,10 +4,9 @@
 //! This file decides when to ask and how long to wait. [`judge_checkpoint`] weighs the responses.
 
 use hearth_status::NodePresence;
-use hearth_types::{Network, Root, Slot};
+use hearth_types::{MINUTE_MS, Network, Root, Slot};
 
 use super::{Host, Manager};
-use crate::MINUTE_MS;
 use crate::checkpoint::{
     CheckpointStage, CheckpointVerdict, judge_checkpoint, majority_size, root_of_majority,
 };

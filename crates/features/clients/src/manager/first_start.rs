@@ -3,10 +3,10 @@
 
 use hearth_api::clients::ClientLayer;
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
 use super::updates::TRIAL_EXITS;
 use super::{Host, Manager, ManagerState, blocking};
-use crate::MINUTE_MS;
 use crate::checkpoint::CheckpointStage;
 use crate::orders::{Orders, Process};
 use crate::setup::{Setup, TestStart};

@@ -3,6 +3,7 @@
 
 use hearth_api::clients::ClientLayer;
 use hearth_status::FillTrend;
+use hearth_types::{HOUR_MS, MINUTE_MS};
 
 use super::confirm::begin_check;
 use super::{Host, Manager, blocking};
@@ -11,7 +12,7 @@ use crate::orders::Orders;
 use crate::probe::{ClientReadings, Prober};
 use crate::setup::Setup;
 use crate::volume::used_bytes;
-use crate::{GIB, HOUR_MS, MINUTE_MS, RESERVE_GIB};
+use crate::{GIB, RESERVE_GIB};
 
 /// How long a beacon node gets to load its state and respond. Some clients take minutes to download
 /// the state.

@@ -4,6 +4,7 @@
 
 use futures::future::join_all;
 use hearth_api::clients::ClientLayer;
+use hearth_types::HOUR_MS;
 use tokio::task::JoinSet;
 
 use super::updates::is_withdrawn;
@@ -11,11 +12,11 @@ use super::{Host, Manager};
 use crate::catalogue::Catalogue;
 use crate::keeper::can_confine;
 use crate::makers::NoRelease;
+use crate::now_ms;
 use crate::package::Package;
 use crate::recipe::Recipe;
 use crate::setup::Setup;
 use crate::supply::{Request, explain};
-use crate::{HOUR_MS, now_ms};
 
 /// Time between two requests for the catalogue.
 const REFRESH_MS: u64 = HOUR_MS;

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use hearth_api::clients::ClientLayer;
 use hearth_text::{listed, text};
+use hearth_types::MINUTE_MS;
 
 use super::{Host, Manager, blocking};
 use crate::choice::space_gib;
@@ -20,7 +21,7 @@ use crate::recipe::Layer;
 use crate::setup::{Installed, Next, Setup, TestStart};
 use crate::supply::{explain, is_tag_of};
 use crate::volume::{free_gib, used_bytes};
-use crate::{GIB, MINUTE_MS, RESERVE_GIB, now_ms};
+use crate::{GIB, RESERVE_GIB, now_ms};
 
 /// What the owner should know about a decision before confirming it.
 #[derive(Debug, Default)]

@@ -9,10 +9,12 @@ use hearth_api::clients::{
     ClientExit, ClientLayer, ClientView, ClientsProblem, ClientsStage, ClientsTopic, ClientsView,
 };
 use hearth_text::{listed, text};
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 use super::record::Record;
 use super::updates::{FORK_DUE_MS, is_withdrawn, missing_operators, unknown_fork};
 use super::{Host, Manager, ManagerState, show_versions};
+use crate::RESERVE_GIB;
 use crate::checkpoint::CheckpointStage;
 use crate::keeper::can_confine;
 use crate::offer::alternatives;
@@ -21,7 +23,6 @@ use crate::probe::ClientReadings;
 use crate::setup::{Installed, Setup, TestStart, Wanted};
 use crate::start_failure::{LocalCause, classify_exit};
 use crate::turn::Turn;
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS, RESERVE_GIB};
 
 /// A warning is raised this many days before the disk is expected to be full.
 const DISK_NOTICE_DAYS: u32 = 30;

@@ -4,10 +4,10 @@
 use hearth_api::alerts::Severity;
 use hearth_api::clients::{ClientLayer, ClientRemedy, ClientsProblem, ClientsTopic};
 use hearth_text::{listed, text};
+use hearth_types::{DAY_MS, MINUTE_MS};
 
 use crate::setup::{Installed, Setup, TestStart};
 use crate::start_failure::with_cause;
-use crate::{DAY_MS, MINUTE_MS};
 
 /// After this many days on an outdated version, or without a successful release check, the owner
 /// gets a warning.

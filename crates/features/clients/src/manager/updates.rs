@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use hearth_api::clients::ClientLayer;
 use hearth_api::view::ClusterStage;
 use hearth_status::{ClusterPresence, NodePresence, OperatorPresence, OwnSigning};
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS};
 use hearth_update::Version;
 
 use super::{Host, Manager};
@@ -18,7 +19,6 @@ use crate::orders::Orders;
 use crate::package::Package;
 use crate::setup::{Installed, Setup, TestStart};
 use crate::turn::{PeerClient, Turn, Update, Urgency};
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 /// How long this node must have had nothing to sign before an update can skip its turn. A brief gap
 /// is no reason to skip the trial.

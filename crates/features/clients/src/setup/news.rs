@@ -1,10 +1,10 @@
 //! Tracks new versions of an installed client, and whether the owner has approved them.
 
+use hearth_types::HOUR_MS;
 use hearth_update::Version;
 use serde::{Deserialize, Serialize};
 
 use super::{Installed, Next};
-use crate::HOUR_MS;
 use crate::makers::{NoRelease, NoReleaseKind};
 use crate::package::Package;
 

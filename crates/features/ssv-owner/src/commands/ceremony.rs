@@ -16,7 +16,8 @@ use hearth_ssv::ceremony::{CreatedValidator, Deposit, MAX_PROOFS_BYTES, Proofs, 
 use hearth_ssv::{KeysharesFile, Operator};
 use hearth_types::typed::bare;
 use hearth_types::{
-    ExecutionAddress, ForkVersion, Gwei, Network, OwnerAddress, OwnerNonce, UnixMillis,
+    ExecutionAddress, ForkVersion, GWEI_PER_ETH, Gwei, Network, OwnerAddress, OwnerNonce,
+    UnixMillis,
 };
 
 use super::choice::parse_operator;
@@ -24,7 +25,6 @@ use super::error::{SsvError, unreadable};
 
 /// Size limit for a file that lists operators. One line has about 700 characters.
 const MAX_LIST_BYTES: u64 = 64 << 10;
-const GWEI_PER_ETH: u64 = 1_000_000_000;
 
 /// The deposit that each new validator will get.
 #[derive(Clone, Copy, Debug)]

@@ -17,6 +17,7 @@ use hearth_ssv_registry::Progress;
 use hearth_status::{diversity_of_seats, typed_parts};
 use hearth_text::{listed, text};
 use hearth_types::typed::checksum_address;
+use hearth_types::{GWEI_PER_ETH, Wei};
 
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query};
 use super::choice::choice_warnings;
@@ -25,12 +26,12 @@ use crate::directory::{Directory, DirectoryFile, Entry, Seat};
 
 /// The total stake on the beacon chain that the estimated rewards assume, in millions of ETH.
 const ASSUMED_MILLIONS: u128 = 36;
-const GWEI: u128 = 1_000_000_000;
 const EPOCHS_A_YEAR: u128 = 225 * 365;
 /// Source: consensus-specs, altair/beacon-chain.md, `get_base_reward_per_increment`.
-const BASE_REWARD_GWEI: u128 = 64 * GWEI / (ASSUMED_MILLIONS * 1_000_000 * GWEI).isqrt();
+const BASE_REWARD_GWEI: u128 =
+    64 * GWEI_PER_ETH as u128 / (ASSUMED_MILLIONS * 1_000_000 * GWEI_PER_ETH as u128).isqrt();
 /// The yearly rewards for 32 ETH, without transaction fees from blocks.
-const YEARLY_REWARDS_WEI: u128 = 32 * BASE_REWARD_GWEI * EPOCHS_A_YEAR * GWEI;
+const YEARLY_REWARDS_WEI: u128 = 32 * BASE_REWARD_GWEI * EPOCHS_A_YEAR * Wei::GWEI.get();
 
 /// Reviews the operators in `wanted`, or lists those with the most validators if it's empty.
 pub fn review_operators(
@@ -283,7 +284,7 @@ mod tests {
             operator: OperatorId::new(number).unwrap(),
             facts: OperatorFacts {
                 owner: account(number),
-                fee: 2 * GWEI,
+                fee: 2 * Wei::GWEI.get(),
                 is_private: false,
                 is_active: true,
             },
@@ -294,7 +295,7 @@ mod tests {
             wanted,
             &reports,
             &[],
-            2 * GWEI,
+            2 * Wei::GWEI.get(),
             Claims { directory: &directory_of(&entries), known },
         )
     }

@@ -15,7 +15,9 @@ use hearth_files::read;
 use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_text::text;
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{ExecutionAddress, ForkVersion, Root, SsvNetwork, ValidatorPubkey};
+use hearth_types::{
+    ExecutionAddress, ForkVersion, GWEI_PER_ETH, Root, SsvNetwork, ValidatorPubkey,
+};
 use serde::Deserialize;
 
 use super::duties::{DutiesError, connect};
@@ -25,7 +27,6 @@ use super::survey::withdrawal_address;
 const MIN_ETH: u64 = 32;
 /// Largest effective balance, in ETH.
 const MAX_ETH: u64 = 2048;
-const GWEI_PER_ETH: u64 = 1_000_000_000;
 /// The effective balance falls only when the balance is this far below it.
 const HYSTERESIS_GWEI: u64 = GWEI_PER_ETH / 4;
 /// First byte of compounding withdrawal credentials.

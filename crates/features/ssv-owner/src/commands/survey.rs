@@ -19,7 +19,8 @@ use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
 use hearth_types::{
-    ExecutionAddress, ForkVersion, OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey,
+    ACTIVATION_BALANCE_GWEI, ExecutionAddress, ForkVersion, OwnerAddress, OwnerNonce, SsvNetwork,
+    ValidatorPubkey,
 };
 
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query, check_client};
@@ -28,8 +29,6 @@ use super::lido::DepositQueue;
 use super::review::Claims;
 use crate::directory::DirectoryFile;
 
-/// The balance at which the chain activates a validator.
-const ACTIVATION_GWEI: u64 = 32_000_000_000;
 /// The most validators that a friend's node follows. The owner can register any number.
 const MAX_FOLLOWED_VALIDATORS: usize = 20;
 
@@ -396,7 +395,7 @@ fn is_paid(
             return false;
         }
         return !stake.waiting
-            || stake.balance.get().saturating_add(queued_gwei) >= ACTIVATION_GWEI;
+            || stake.balance.get().saturating_add(queued_gwei) >= ACTIVATION_BALANCE_GWEI;
     }
 
     // The validator doesn't exist yet. If its first deposit has other credentials and an invalid
@@ -405,7 +404,7 @@ fn is_paid(
     let Some(first) = pending.iter().find(|deposit| deposit.pubkey == *validator) else {
         return false;
     };
-    is_planned(first.withdrawal_credentials.as_bytes()) && queued_gwei >= ACTIVATION_GWEI
+    is_planned(first.withdrawal_credentials.as_bytes()) && queued_gwei >= ACTIVATION_BALANCE_GWEI
 }
 
 /// The last 20 bytes of the withdrawal credentials that a validator has, or will get from its

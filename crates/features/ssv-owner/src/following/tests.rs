@@ -4,14 +4,12 @@ use std::sync::{Arc, Mutex};
 
 use hearth_home::folder::LOCK;
 use hearth_ssv::contract::{ClusterSnapshot, Contracts, OwnerAction, SsvClusterId};
-use hearth_types::{ContractCall, Epoch};
+use hearth_types::{ContractCall, Epoch, HOUR_MS};
 
 use super::*;
 use crate::commands::{ChainState, KeyShares};
 use crate::ssv_world::logs::network;
 use crate::ssv_world::{COLLATERAL, Contract, FEE, IDS, owner, serve, split};
-
-const HOUR_MS: u64 = 3_600_000;
 
 /// Follows the accounts in the settings of this folder.
 fn following(folder: &Path, execution_client: Option<String>) -> SsvFollow {

@@ -13,15 +13,13 @@ use hearth_ssv::ceremony::{Route, Terms, read_init};
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_dkg_client::CarrierError;
 use hearth_text::text;
-use hearth_types::{ExecutionAddress, ForkVersion, Gwei, OwnerAddress, UnixMillis};
+use hearth_types::{ExecutionAddress, ForkVersion, GWEI_PER_ETH, Gwei, OwnerAddress, UnixMillis};
 use minicbor::{Decode, Encode};
 use rand::CryptoRng;
 
 use super::message::{
     Answer, Refusal, Reply, Report, Request, Seated, SignedClaim, Statement, is_recent, plain_name,
 };
-
-const GWEI_PER_ETH: u64 = 1_000_000_000;
 
 /// The seat, as its friend sees it.
 #[derive(Clone, Debug)]

@@ -1,4 +1,5 @@
 use hearth_api::stake::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
+use hearth_types::GWEI_PER_ETH;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
@@ -7,7 +8,6 @@ use hearth_types::typed::checksum_address;
 
 use super::*;
 use crate::deposit::{self, check_top_up};
-use crate::limits::ETH;
 use crate::refusal::Refusal;
 use crate::rules::tests::cases;
 use crate::testing::*;
@@ -42,7 +42,7 @@ fn refusal(order: &StakeOrder, change: impl FnOnce(&mut ChainState)) -> String {
 #[test]
 fn refusal_names_the_rule_of_the_chain() {
     for (number, action, change, rule) in cases() {
-        let order = order(action.kind(), number, ETH);
+        let order = order(action.kind(), number, GWEI_PER_ETH);
         let mut state = chain();
         assert_eq!(
             check_request(&order, &state, &own()).map(|it| (it.action, it.sender)),
@@ -83,7 +83,7 @@ fn only_a_forced_exit_needs_no_answer_of_every_beacon_node() {
         let states = [other, Ok(chain())];
         for kind in [StakeKind::Withdraw, StakeKind::Move, StakeKind::ForceExit] {
             let checked = check_with_all_beacon_nodes(&states, kind, |state| {
-                check_request(&order(kind, SOURCE, ETH), state, &own())
+                check_request(&order(kind, SOURCE, GWEI_PER_ETH), state, &own())
             });
             assert_eq!(checked.is_ok(), kind == StakeKind::ForceExit, "{kind:?}");
         }
@@ -126,7 +126,7 @@ fn any_chain() -> impl Strategy<Value = ChainState> {
                 validator.withdrawal_credentials =
                     credentials(kind, if is_stolen { THIEF } else { OWNER });
                 validator.exit_epoch = if leaves { NOW } else { validator.exit_epoch };
-                validator.balance = Gwei::new(ether * ETH);
+                validator.balance = Gwei::new(ether * GWEI_PER_ETH);
                 validator.pubkey = if is_mixed { key(other) } else { validator.pubkey };
             }
             ChainState { finalized_validators: state.validators.clone(), ..state }
@@ -136,7 +136,7 @@ fn any_chain() -> impl Strategy<Value = ChainState> {
 // Shows: stake-stays-home
 #[test]
 fn liar_causes_no_consolidation_to_another_address_and_no_exit_by_a_withdrawal() {
-    let amounts = prop::sample::select(vec![0, 1, ETH, u64::MAX]);
+    let amounts = prop::sample::select(vec![0, 1, GWEI_PER_ETH, u64::MAX]);
     let cases = (any_chain(), any_chain(), any::<(bool, bool)>(), 0..3_u8, amounts);
     let mut runner = TestRunner::deterministic();
     for kind in [StakeKind::Compound, StakeKind::Withdraw, StakeKind::Move, StakeKind::Add] {

@@ -8,12 +8,11 @@ use hearth_api::stake::StakeKind;
 use hearth_beacon::ChainValidator;
 use hearth_cluster::{ChainStake, Deposit, StakePlan, StakeState};
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, Gwei, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, GWEI_PER_ETH, Gwei, ValidatorPubkey};
 
 use crate::book::Book;
 use crate::check::OwnValidator;
 use crate::confirmation_hash::{ConfirmationHasher, HashFields};
-use crate::limits::ETH;
 use crate::refusal::{Objection, Refusal, require};
 use crate::rules::Rule;
 use crate::state::ChainState;
@@ -236,7 +235,7 @@ pub(crate) fn top_up_room(validator: &ChainValidator, state: &ChainState) -> u64
     // restore it, even if there is less room than that.
     let needs_restoring = validator.effective_balance.get() < balance_limit
         && state.deposits_of(validator.pubkey).next().is_none();
-    if needs_restoring && room > 0 { room.max(ETH) } else { room }
+    if needs_restoring && room > 0 { room.max(GWEI_PER_ETH) } else { room }
 }
 
 /// Checks a top-up, which can be for any validator on the chain. `own` are the validators in this
@@ -264,7 +263,7 @@ pub(crate) fn check_top_up(
     require(own.is_none() || is_funded, Refusal::PlanNotFunded)?;
 
     let room = top_up_room(validator, state);
-    if room < ETH {
+    if room < GWEI_PER_ETH {
         return Err(if validator.compounds() {
             Refusal::AtMaxBalance
         } else {
@@ -273,7 +272,7 @@ pub(crate) fn check_top_up(
     }
 
     let out_of_range = Refusal::AmountOutOfRange { most: Gwei::new(room), coin: state.coin() };
-    require((ETH..=room).contains(&amount.get()), out_of_range)?;
+    require((GWEI_PER_ETH..=room).contains(&amount.get()), out_of_range)?;
 
     let deposit = Deposit {
         public_key: validator.pubkey.as_bytes().to_vec(),

@@ -17,11 +17,10 @@ use std::sync::{Mutex, PoisonError};
 
 use hearth_api::deposit::{DepositStep, DepositView};
 use hearth_cluster::{StakePlan, StakeState};
-use hearth_types::{ClusterId, Gwei};
+use hearth_types::{ClusterId, GWEI_PER_ETH, Gwei};
 
 use super::Finding;
 use super::due::chain_stake;
-use crate::limits::ETH;
 use crate::refusal::{Objection, Refusal};
 use crate::state::ChainState;
 
@@ -105,5 +104,5 @@ fn is_ahead(status: &DepositView, response: &StakeState) -> bool {
         _ => false,
     };
     // A deposit is at least 1 ETH, and rewards are far less than half of that.
-    fewer_need_it || status.stake >= response.least.saturating_add(ETH / 2)
+    fewer_need_it || status.stake >= response.least.saturating_add(GWEI_PER_ETH / 2)
 }

@@ -16,14 +16,13 @@ use hearth_cluster::{
 };
 use hearth_home::folder::DataFolder;
 use hearth_types::typed::checksum_address;
-use hearth_types::{Epoch, ExecutionAddress, Gwei, Network, SignatureBytes};
+use hearth_types::{Epoch, ExecutionAddress, GWEI_PER_ETH, Gwei, Network, SignatureBytes};
 
 use super::*;
 use crate::book::Book;
 use crate::check::OwnValidator;
 use crate::controller::{Controller, Manager, UnknownReason};
 use crate::follow::TrackedTransaction;
-use crate::limits::ETH;
 use crate::refusal::{Objection, Refusal};
 use crate::state::ChainState;
 use crate::testing::*;
@@ -234,7 +233,7 @@ fn without_a_pasted_address_the_deposit_is_sent_from_it_and_there_is_no_file() {
 // Shows: payer-proves-address
 #[test]
 fn dialog_for_a_sender_has_no_address_to_copy() {
-    let foreign = adding(SOURCE, ETH, |_| {}, Controller::Account);
+    let foreign = adding(SOURCE, GWEI_PER_ETH, |_| {}, Controller::Account);
     for (verdict, address) in [(rest(Controller::Account), address()), (foreign, OWNER)] {
         let payment = Payment::new(verdict, None, Some(&AddressProof::Sender)).unwrap();
         let text = format!("{:?}", payment.explain(&hoodi()).into_reply(payment.hash()).sheet);
@@ -391,8 +390,8 @@ fn step_is_not_covered_while_a_validator_that_the_view_does_not_name_lacks_its_d
     let keys = PLAN.validators();
     let step = DepositStep::Rest {
         validators: 2,
-        amount: Gwei::new(32 * ETH),
-        missing: Gwei::new(31 * ETH),
+        amount: Gwei::new(32 * GWEI_PER_ETH),
+        missing: Gwei::new(31 * GWEI_PER_ETH),
     };
     let due = DepositView { step, validators: vec![keys[0]], ..DepositView::default() };
     let mut book = Book::default();
@@ -424,7 +423,7 @@ fn rest_by_the_launchpad_is_found_with_the_amount_of_the_file_or_of_the_top_up()
         [(31, RequestStage::Accepted), (32, RequestStage::Accepted), (1, RequestStage::Prepared)]
     {
         let mut state = state(Answer::RestIsQueued).unwrap();
-        state.deposits.requested[0].amount = Gwei::new(ether * ETH);
+        state.deposits.requested[0].amount = Gwei::new(ether * GWEI_PER_ETH);
         assert_eq!(
             book.requests[0].advance_if_agreed(&[&state], true, None).unwrap().stage,
             stage,
@@ -494,14 +493,14 @@ fn deposit_file_of_a_ceremony_is_paid_on_its_network_and_refused_on_another() {
 #[test]
 fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
     let cases: [(u8, u64, Change, &str); 7] = [
-        (PLAIN, ETH, |_| {}, "pay the money back out"),
-        (TARGET, ETH - 1, |_| {}, "between 1 ETH and 2008 ETH"),
-        (TARGET, 2_008 * ETH + 1, |_| {}, "between 1 ETH and 2008 ETH"),
-        (TARGET, ETH, |it| it.finalized_validators.clear(), "isn't finalized"),
-        (TARGET, ETH, |it| it.validators[2].exit_epoch = NOW, "is exiting"),
+        (PLAIN, GWEI_PER_ETH, |_| {}, "pay the money back out"),
+        (TARGET, GWEI_PER_ETH - 1, |_| {}, "between 1 ETH and 2008 ETH"),
+        (TARGET, 2_008 * GWEI_PER_ETH + 1, |_| {}, "between 1 ETH and 2008 ETH"),
+        (TARGET, GWEI_PER_ETH, |it| it.finalized_validators.clear(), "isn't finalized"),
+        (TARGET, GWEI_PER_ETH, |it| it.validators[2].exit_epoch = NOW, "is exiting"),
         (
             TARGET,
-            ETH,
+            GWEI_PER_ETH,
             |it| {
                 it.validators[2].withdrawal_credentials = credentials(2, THIEF);
                 it.finalized_validators.clone_from(&it.validators);
@@ -510,9 +509,9 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
         ),
         (
             TARGET,
-            31 * ETH,
+            31 * GWEI_PER_ETH,
             |it| {
-                it.validators[2].balance = Gwei::new(ETH);
+                it.validators[2].balance = Gwei::new(GWEI_PER_ETH);
                 it.validators[2].activation_epoch = Epoch::FAR_FUTURE;
             },
             "hearth validator deposit send",
@@ -521,22 +520,22 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
     for (number, gwei, change, reason) in cases {
         assert_refused(&adding(number, gwei, change, Controller::Account), reason);
     }
-    assert_refused(&adding(SOURCE, ETH, |_| {}, Controller::Lido), "Lido would keep");
-    assert_refused(&adding(SOURCE, ETH, |_| {}, manager()), "reward recipient");
+    assert_refused(&adding(SOURCE, GWEI_PER_ETH, |_| {}, Controller::Lido), "Lido would keep");
+    assert_refused(&adding(SOURCE, GWEI_PER_ETH, |_| {}, manager()), "reward recipient");
 
     let has_penalties: Change = |it| {
         it.validators[0].balance = Gwei::new(31_700_000_000);
-        it.validators[0].effective_balance = Gwei::new(31 * ETH);
+        it.validators[0].effective_balance = Gwei::new(31 * GWEI_PER_ETH);
     };
     assert!(matches!(
-        adding(PLAIN, ETH, has_penalties, Controller::Account),
+        adding(PLAIN, GWEI_PER_ETH, has_penalties, Controller::Account),
         PaymentVerdict::Pay(_)
     ));
 }
 
 #[test]
 fn top_up_of_a_mistyped_index_needs_its_withdrawal_address_even_in_a_script() {
-    let add = |number| adding(number, ETH, |_| {}, Controller::Account);
+    let add = |number| adding(number, GWEI_PER_ETH, |_| {}, Controller::Account);
     assert_eq!(
         [TARGET, SOURCE].map(|it| sender(add(it), Some(&AddressProof::Waived))),
         [Ok(None), Ok(Some(OWNER))]
@@ -636,7 +635,7 @@ fn state(answer: Answer) -> Result<ChainState, Refusal> {
                 state
                     .deposits
                     .requested
-                    .push(PendingDeposit { amount: Gwei::new(31 * ETH), ..pending });
+                    .push(PendingDeposit { amount: Gwei::new(31 * GWEI_PER_ETH), ..pending });
             }
             Answer::OtherAddress => state.validators.push(known(THIEF)),
             Answer::OtherNetwork => return Ok(chain()),
@@ -696,10 +695,10 @@ fn ways(verdict: &PaymentVerdict) -> [Result<u64, Refusal>; 5] {
     ways.map(|(receiver, proof)| {
         Ok(match Payment::new(verdict.clone(), receiver, proof.as_ref())?.method() {
             PaymentMethod::Transaction(checked, _) => {
-                checked.action.deposited().unwrap().get() / ETH
+                checked.action.deposited().unwrap().get() / GWEI_PER_ETH
             }
             PaymentMethod::File(batch, _) => {
-                batch.remaining_amount.unwrap_or(batch.signed_amount).get() / ETH
+                batch.remaining_amount.unwrap_or(batch.signed_amount).get() / GWEI_PER_ETH
             }
         })
     })
@@ -740,6 +739,10 @@ pub(crate) fn hand_out(book: &mut Book, receiver: Option<FileReceiver>) -> Resul
 /// validator.
 pub(crate) fn after_stray_deposit(request: &TrackedTransaction) -> TrackedTransaction {
     let mut state = state(Answer::RestIsQueued).unwrap();
-    state.deposits.requested.iter_mut().for_each(|deposit| deposit.amount = Gwei::new(ETH));
+    state
+        .deposits
+        .requested
+        .iter_mut()
+        .for_each(|deposit| deposit.amount = Gwei::new(GWEI_PER_ETH));
     request.advance_if_agreed(&[&state], true, None).unwrap()
 }

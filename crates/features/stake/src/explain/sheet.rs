@@ -106,8 +106,9 @@ fn withdrawal_address(address: Option<ExecutionAddress>) -> SheetParty {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::GWEI_PER_ETH;
+
     use super::*;
-    use crate::limits::ETH;
     use crate::testing::{OWNER, SOURCE, TARGET, chain, key};
 
     #[test]
@@ -116,7 +117,7 @@ mod tests {
         let sheet = |action| {
             for_transaction(String::new(), Subject::new(key(SOURCE), action, &state), &state)
         };
-        let withdrawal = sheet(Action::Withdraw((3 * ETH / 2).try_into().unwrap()));
+        let withdrawal = sheet(Action::Withdraw((3 * GWEI_PER_ETH / 2).try_into().unwrap()));
         assert_eq!(withdrawal.amount.as_deref(), Some("1.5 ETH"));
         assert_eq!(withdrawal.from.name, format!("Validator {SOURCE}"));
         assert_eq!(withdrawal.to.address, Some(checksum_address(&OWNER)));

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::{PendingDeposit, PendingDeposits};
 use hearth_cluster::StakePlan;
-use hearth_types::{Gwei, SignatureBytes};
+use hearth_types::{GWEI_PER_ETH, Gwei, SignatureBytes};
 use proptest::prelude::*;
 
 use super::*;
@@ -17,7 +17,6 @@ use crate::book::Book;
 use crate::controller::Controller;
 use crate::deposit::tests::{hoodi, plan, verdict};
 use crate::deposit::{Payment, PaymentMethod, agreed_deposit, next_planned_deposit};
-use crate::limits::ETH;
 use crate::refusal::Refusal;
 use crate::testing::chain;
 
@@ -174,7 +173,7 @@ impl World {
     }
 
     fn amounts(&self) -> Vec<u64> {
-        self.handed.iter().map(|handed| handed.deposit.amount.get() / ETH).collect()
+        self.handed.iter().map(|handed| handed.deposit.amount.get() / GWEI_PER_ETH).collect()
     }
 
     fn stages(&self) -> Vec<RequestStage> {

@@ -1,9 +1,8 @@
 use RequestStage::*;
 use hearth_beacon::{PendingConsolidation, PendingDeposit};
-use hearth_types::{Gwei, SignatureBytes};
+use hearth_types::{GWEI_PER_ETH, Gwei, SignatureBytes};
 
 use super::*;
-use crate::limits::ETH;
 use crate::refusal::Refusal;
 use crate::rules::Rule;
 use crate::rules::tests::cases;
@@ -68,8 +67,8 @@ fn exit(state: &mut ChainState) {
 #[test]
 fn request_is_accepted_then_queued_at_finality_and_done_when_it_leaves_the_queue() {
     let effects: [(Action, Change); 4] = [
-        (Action::Add(Gwei::new(ETH)), |it| deposit(it, ETH)),
-        (withdraw(9 * ETH), |it| it.withdrawals.push(pending(SOURCE, 8 * ETH))),
+        (Action::Add(Gwei::new(GWEI_PER_ETH)), |it| deposit(it, GWEI_PER_ETH)),
+        (withdraw(9 * GWEI_PER_ETH), |it| it.withdrawals.push(pending(SOURCE, 8 * GWEI_PER_ETH))),
         (Action::Move(key(TARGET)), consolidate),
         (Action::ForceExit, exit),
     ];
@@ -123,16 +122,16 @@ fn request_in_the_queue_of_its_contract_is_not_ignored() {
 
 #[test]
 fn withdrawal_that_may_have_been_paid_while_the_node_was_off_is_not_called_ignored() {
-    let mut request = prepared(SOURCE, withdraw(ETH), &chain());
+    let mut request = prepared(SOURCE, withdraw(GWEI_PER_ETH), &chain());
     assert_eq!(follow(&mut request, &chain(), 261..263, logged(OWNER)), [InBlock, Unknown]);
 }
 
 #[test]
 fn deposit_whose_block_leaves_the_chain_still_blocks_another_one() {
     let mut state = chain();
-    let add = Action::Add(Gwei::new(ETH));
+    let add = Action::Add(Gwei::new(GWEI_PER_ETH));
     let mut request = prepared(SOURCE, add, &state);
-    deposit(&mut state, ETH);
+    deposit(&mut state, GWEI_PER_ETH);
     assert_eq!(follow(&mut request, &state, 0..1, None), [Accepted]);
     assert_eq!(follow(&mut request, &chain(), 1..9, None), [Sent; 8]);
     assert!(request.stage.blocks_another());
@@ -141,21 +140,21 @@ fn deposit_whose_block_leaves_the_chain_still_blocks_another_one() {
 #[test]
 fn earlier_entries_of_a_queue_and_rewards_are_not_the_effect() {
     let mut state = chain();
-    deposit(&mut state, ETH);
-    state.withdrawals.push(pending(SOURCE, ETH));
-    for action in [Action::Add(Gwei::new(ETH)), withdraw(ETH)] {
+    deposit(&mut state, GWEI_PER_ETH);
+    state.withdrawals.push(pending(SOURCE, GWEI_PER_ETH));
+    for action in [Action::Add(Gwei::new(GWEI_PER_ETH)), withdraw(GWEI_PER_ETH)] {
         let mut request = prepared(SOURCE, action, &state);
         let mut twice = state.clone();
         assert_eq!(follow(&mut request, &state, 0..4, None), [Prepared; 4]);
-        deposit(&mut twice, ETH);
-        twice.withdrawals.push(pending(SOURCE, ETH));
+        deposit(&mut twice, GWEI_PER_ETH);
+        twice.withdrawals.push(pending(SOURCE, GWEI_PER_ETH));
         assert_eq!(follow(&mut request, &twice, 4..5, None), [Accepted]);
     }
     // A year without the node.
     for (gained, stage) in [(2, Prepared), (12, Accepted)] {
         let mut state = chain();
-        let mut request = prepared(SOURCE, Action::Add(Gwei::new(10 * ETH)), &state);
-        state.validators[1].balance = Gwei::new((40 + gained) * ETH);
+        let mut request = prepared(SOURCE, Action::Add(Gwei::new(10 * GWEI_PER_ETH)), &state);
+        state.validators[1].balance = Gwei::new((40 + gained) * GWEI_PER_ETH);
         assert_eq!(follow(&mut request, &state, 82_000..82_001, None), [stage], "{gained} ETH");
     }
 }
@@ -176,8 +175,8 @@ fn source_must_run_until_its_exit_and_moves_nothing_if_it_is_slashed() {
 #[test]
 fn withdrawal_on_a_chain_without_finality_says_so_and_is_done_once_it_is_paid() {
     let mut state = chain();
-    let request = prepared(SOURCE, withdraw(ETH), &state);
-    state.withdrawals.push(pending(SOURCE, ETH));
+    let request = prepared(SOURCE, withdraw(GWEI_PER_ETH), &state);
+    state.withdrawals.push(pending(SOURCE, GWEI_PER_ETH));
     state.now = later(&state, 4).now;
     let request = request.advanced_by_state(&state, None);
     assert!(request.to_view().text.contains("isn't finalizing"), "{request:?}");

@@ -1,10 +1,9 @@
 use std::collections::BTreeSet;
 
 use hearth_beacon::PendingConsolidation;
-use hearth_types::{Gwei, ValidatorIndex};
+use hearth_types::{GWEI_PER_ETH, Gwei, ValidatorIndex};
 
 use super::*;
-use crate::limits::ETH;
 use crate::refusal::Refusal;
 use crate::testing::*;
 
@@ -12,7 +11,7 @@ use crate::testing::*;
 pub(crate) type Case = (u8, Action, Change, Rule);
 
 pub(crate) fn cases() -> Vec<Case> {
-    let take = withdraw(ETH);
+    let take = withdraw(GWEI_PER_ETH);
     let exit = Action::ForceExit;
     let moving = Action::Move(key(TARGET));
     let mut cases: Vec<Case> = vec![
@@ -26,11 +25,21 @@ pub(crate) fn cases() -> Vec<Case> {
         (
             SOURCE,
             take,
-            |it| it.validators[1].effective_balance = Gwei::new(31 * ETH),
+            |it| it.validators[1].effective_balance = Gwei::new(31 * GWEI_PER_ETH),
             Rule::LowBalance,
         ),
-        (SOURCE, take, |it| it.validators[1].balance = Gwei::new(32 * ETH), Rule::NothingSpare),
-        (SOURCE, take, |it| it.withdrawals.push(pending(SOURCE, 8 * ETH)), Rule::NothingSpare),
+        (
+            SOURCE,
+            take,
+            |it| it.validators[1].balance = Gwei::new(32 * GWEI_PER_ETH),
+            Rule::NothingSpare,
+        ),
+        (
+            SOURCE,
+            take,
+            |it| it.withdrawals.push(pending(SOURCE, 8 * GWEI_PER_ETH)),
+            Rule::NothingSpare,
+        ),
         (
             SOURCE,
             take,

@@ -17,13 +17,12 @@ use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::wallet::WalletResult;
 use hearth_home::clock;
 use hearth_text::{capitalized, text};
-use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
+use hearth_types::{ClusterId, GWEI_PER_ETH, Gwei, ValidatorPubkey};
 
 use super::verdict::DepositSource;
 use super::{Host, Memory, StakeService};
 use crate::book::{Book, OpenDeposits};
 use crate::deposit::stake_before_outside;
-use crate::limits::ETH;
 use crate::refusal::Refusal;
 
 impl<H: Host> StakeService<H> {
@@ -106,7 +105,7 @@ impl<H: Host> StakeService<H> {
                 match (self.due_announcement(&book, cluster), book.announced.get(&cluster)) {
                     // A deposit is at least 1 ETH, and rewards are far less than half of that.
                     (Some(due), Some(sent)) => {
-                        due.stake_before.get().abs_diff(sent.get()) < ETH / 2
+                        due.stake_before.get().abs_diff(sent.get()) < GWEI_PER_ETH / 2
                     }
                     (None, None) => true,
                     _ => false,

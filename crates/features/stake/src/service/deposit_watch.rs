@@ -14,20 +14,21 @@ use hearth_beacon::{BeaconNodes, FollowedQueue, PendingDeposits, ValidatorStake}
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
-use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, UnixMillis, ValidatorPubkey};
+use hearth_types::{
+    ChainSpec, ClusterId, DAY_MS, Epoch, GWEI_PER_ETH, Gwei, UnixMillis, ValidatorPubkey,
+};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::funded::lacks_any;
 use super::watched::{DepositNotes, DepositOnChain, WatchedDeposit};
 use super::{Host, StakeService};
-use crate::limits::ETH;
 
 /// Epochs between two polls once the whole planned stake is finalized.
 const EPOCHS_WHEN_COMPLETE: u32 = 8;
 /// Longest wait for the first duty that is shown: ten years. No queue is that long, and the app
 /// can't display arbitrary dates.
-const MAX_SHOWN_WAIT_MS: u64 = 10 * 365 * 86_400_000;
+const MAX_SHOWN_WAIT_MS: u64 = 10 * 365 * DAY_MS;
 
 /// The most validators that the status lists for the next deposit. The app shows no more.
 const MAX_LISTED_VALIDATORS: usize = 10;
@@ -246,7 +247,7 @@ impl<H: Host> DepositWatch<H> {
 
     fn cache_key(&self, mut stakes: Vec<ValidatorStake>) -> CacheKey {
         for stake in &mut stakes {
-            stake.balance = stake.balance.saturating_sub(stake.balance.get() % ETH);
+            stake.balance = stake.balance.saturating_sub(stake.balance.get() % GWEI_PER_ETH);
         }
         let following = self
             .beacon

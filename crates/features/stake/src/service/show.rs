@@ -6,14 +6,13 @@ use hearth_api::stake::{StakeKind, StakeOffer, StakeReply, StakeRequest};
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_cluster::emergency_sheet;
 use hearth_types::typed::checksum_address;
-use hearth_types::{Gwei, ValidatorIndex};
+use hearth_types::{GWEI_PER_ETH, Gwei, ValidatorIndex};
 
 use super::{Host, StakeService, parse_validator_name};
 use crate::check::{OwnValidator, StakeOrder, check_request};
 use crate::controller::Controller;
 use crate::deposit::{check_top_up, top_up_room};
 use crate::explain::{pending_changes, summarize_validator};
-use crate::limits::ETH;
 use crate::read::{QueueRead, StateQuery, read_first_beacon_node};
 use crate::refusal::Refusal;
 use crate::rules::Rule;
@@ -169,7 +168,7 @@ async fn max_top_up(
     own: &[OwnValidator],
 ) -> Result<Gwei, Refusal> {
     // A dry run with the smallest amount, to find out whether any top-up is possible.
-    let due = check_top_up(validator, Gwei::new(ETH), state, own)?;
+    let due = check_top_up(validator, Gwei::new(GWEI_PER_ETH), state, own)?;
     match Controller::identify_by_address(due.withdrawal_address, due.chain_id).await {
         None => Ok(Gwei::new(top_up_room(validator, state))),
         Some(Controller::Lido) => Err(Refusal::LidoPays),
@@ -192,7 +191,7 @@ fn try_request(
     let order = StakeOrder {
         kind,
         validator: ValidatorName::Key(validator.pubkey),
-        amount: Some(Gwei::new(ETH)),
+        amount: Some(Gwei::new(GWEI_PER_ETH)),
         target,
     };
     check_request(&order, state, own)?;

@@ -24,14 +24,13 @@ use hearth_api::view::OperatorStatus;
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::{StakePlan, single_deposit_file};
-use hearth_types::{ForkName, Gwei};
+use hearth_types::{ForkName, GWEI_PER_ETH, Gwei};
 
 use super::*;
 use crate::StakeFolder;
 use crate::concern::Operators;
 use crate::deposit::tests::{create, network};
 use crate::host::NodeFacts;
-use crate::limits::ETH;
 use crate::testing::key;
 
 #[tokio::test]
@@ -51,7 +50,7 @@ async fn exit_is_prepared_once_and_reported_while_the_check_of_a_payment_waits()
             .unwrap()
     };
 
-    let top_up = PrepareStakeRequest::new(StakeKind::Add, "2", Some(Gwei::new(ETH)));
+    let top_up = PrepareStakeRequest::new(StakeKind::Add, "2", Some(Gwei::new(GWEI_PER_ETH)));
     tokio::select! {
         ended = prepare(top_up) => panic!("the exit has waited for {ended:?}"),
         view = exit => assert_eq!(view.requests[0].stage, RequestStage::Sent),

@@ -2,6 +2,7 @@
 
 use axum::http::HeaderMap;
 use axum::response::{AppendHeaders, IntoResponse, Redirect};
+use hearth_types::HOUR_MS;
 use hearth_update::{ReleaseCheckError, Repository, UnsignedRelease};
 use serde_json::{Value, json};
 
@@ -9,7 +10,6 @@ use super::*;
 
 const LATEST: &str = "/api/v3/repos/owner/name/releases/latest";
 const LIST: &str = "/api/v3/repos/owner/name/releases?per_page=10";
-const HOUR_MS: u64 = 3_600_000;
 const WITH_PREVIEWS: NodeConditions = NodeConditions { previews: true, ..MOMENT };
 
 // Shows: unsigned-release

@@ -107,20 +107,24 @@ fn next(upcoming: &UpcomingDuties, resumes_ms: Option<u64>, now_ms: u64) -> Vec<
 #[cfg(test)]
 mod tests {
     use hearth_api::earnings::SyncCommitteeTerm;
+    use hearth_types::HOUR_MS;
 
     use super::*;
 
     #[test]
     fn next_block_and_sync_committee_are_named_if_known() {
-        const HOUR: u64 = 3_600_000;
         let term = |from, until| {
-            Some(SyncCommitteeTerm { from_ms: from * HOUR, until_ms: until * HOUR, validators: 1 })
+            Some(SyncCommitteeTerm {
+                from_ms: from * HOUR_MS,
+                until_ms: until * HOUR_MS,
+                validators: 1,
+            })
         };
         let upcoming = |block_ms, sync_committee, known: Option<u64>| UpcomingDuties {
             block_ms,
-            block_every_ms: known.map(|_| 3_408 * HOUR),
+            block_every_ms: known.map(|_| 3_408 * HOUR_MS),
             sync_committee,
-            sync_known_until_ms: known.map(|hours| hours * HOUR),
+            sync_known_until_ms: known.map(|hours| hours * HOUR_MS),
         };
         for (upcoming, expected) in [
             (upcoming(None, None, None), vec![]),
@@ -132,18 +136,18 @@ mod tests {
                 ],
             ),
             (
-                upcoming(Some(10 * HOUR + 60_000), term(9, 36), Some(63)),
+                upcoming(Some(10 * HOUR_MS + 60_000), term(9, 36), Some(63)),
                 vec!["  Next block: in 1 min 0 s", "  Sync committee: member for another 1 d 2 h"],
             ),
             (
-                upcoming(Some(10 * HOUR + 60_000), term(36, 63), Some(63)),
+                upcoming(Some(10 * HOUR_MS + 60_000), term(36, 63), Some(63)),
                 vec![
                     "  Next block: in 1 min 0 s",
                     "  Sync committee: starts in 1 d 2 h and lasts 1 d 3 h",
                 ],
             ),
         ] {
-            assert_eq!(next(&upcoming, None, 10 * HOUR), expected);
+            assert_eq!(next(&upcoming, None, 10 * HOUR_MS), expected);
         }
 
         let block = upcoming(Some(60_000), None, None);

@@ -71,11 +71,12 @@ fn text(reply: &PerformanceReply, now_ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::DAY_MS;
+
     use super::*;
 
     #[test]
     fn day_begins_in_the_time_zone_of_the_computer() {
-        const DAY_MS: u64 = 86_400_000;
         let start = start_of_day(" \"2026-02-01\" ").unwrap();
         // It is 20,485 days after 1970. Time zones differ by less than a day.
         assert!(start.abs_diff(20_485 * DAY_MS) < DAY_MS, "{start}");

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_qbft::MessageKind;
-use hearth_types::{Duty, DutyKind, OperatorIndex, Proposal, Slot, UnixMillis};
+use hearth_types::{Duty, DutyKind, MINUTE_MS, OperatorIndex, Proposal, Slot, UnixMillis};
 
 use super::{Alarm, Output, Workflow};
 use crate::DutyProtocol;
@@ -21,7 +21,7 @@ use crate::DutyProtocol;
 /// the operators who don't need it can complete the signature first.
 const REQUEST_DELAY_DIVISOR: u64 = 24;
 /// How long a peer is named after it has needed a whole block. That's enough to raise the alert.
-const NAMED_FOR_MS: u64 = 5 * 60_000;
+const NAMED_FOR_MS: u64 = 5 * MINUTE_MS;
 
 /// The peers that have asked for one slot's envelope.
 pub(super) type EnvelopeRequests = BTreeMap<OperatorIndex, EnvelopeRequest>;

@@ -29,7 +29,7 @@ use hearth_obol::wire::drill_note::{DrillNote, DutyFigures};
 use hearth_obol_duties::DrillEnd;
 use hearth_status::{ClusterPresence, OperatorPresence};
 use hearth_text::text;
-use hearth_types::{ChainSpec, OperatorIndex, UnixMillis};
+use hearth_types::{ChainSpec, DAY_MS, HOUR_MS, OperatorIndex, UnixMillis};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -40,10 +40,9 @@ use super::{AbsenceTask, show};
 use crate::peer_protocols::{OperatorNotes, ReportedDrill};
 use crate::task_result::{DrillOrder, DrillProgress, TaskResult};
 
-const DAY_MS: u64 = 86_400_000;
 const MONTH_MS: u64 = 30 * DAY_MS;
 /// We don't report on another operator's drill if it claims to be longer than this.
-const MAX_DRILL_DURATION_MS: u64 = 2 * 3_600_000;
+const MAX_DRILL_DURATION_MS: u64 = 2 * HOUR_MS;
 /// How many epochs after a drill we wait for the chain to show its last duties.
 const SETTLING_EPOCHS: u64 = 2;
 /// The chain counts as finalizing if its finalized slot is at most this many epochs old.

@@ -15,11 +15,11 @@ use hearth_api::performance::VoteSums;
 use hearth_history::{DutyHistory, HourCounts};
 use hearth_monitor::metrics::Metrics;
 use hearth_obol::charter::{Budget, Charters, VoteTotals, monthly_report};
-use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
+use hearth_obol::month::{DAY_HOURS, Month};
 use hearth_obol::wire::notes::ExportedNote;
 use hearth_obol::wire::seen_note::{MILLION, SEEN_NOTE, SeenHour, SeenNote, seen_day};
 use hearth_runtime::run_blocking;
-use hearth_types::{OperatorIndex, UnixMillis};
+use hearth_types::{HOUR_MS, OperatorIndex, UnixMillis};
 
 use super::{CharterHandle, by_author};
 use crate::facts;

@@ -7,9 +7,9 @@ use hearth_api::charter::{CharterForm, CharterReply, CharterSigner, CharterState
 use hearth_api::text::plain;
 use hearth_obol::charter::{Charters, ClusterSize, SignedCharter};
 use hearth_obol::cluster::matching_words;
-use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
+use hearth_obol::month::{DAY_HOURS, Month};
 use hearth_obol::wire::charter_note::{Charter, CharterSignature, MAX_CHARTER_LINE_BYTES};
-use hearth_types::{Approvable, LockHash, OperatorIndex, Root, UnixMillis};
+use hearth_types::{Approvable, HOUR_MS, LockHash, OperatorIndex, Root, UnixMillis};
 
 /// Maximum number of charters in a reply.
 const MAX_CHARTERS: usize = 24;

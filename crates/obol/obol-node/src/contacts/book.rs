@@ -10,12 +10,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_files::state::{CONTACTS, StateFile};
 use hearth_text::text;
-use hearth_types::{LockHash, UnixMillis};
+use hearth_types::{HOUR_MS, LockHash, UnixMillis};
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of destinations that can be allowed or blocked.
 const MAX_DECISIONS: usize = 256;
-const HOUR_MS: u64 = 3_600_000;
 
 /// Content of the file. A later version may add fields.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]

@@ -7,14 +7,14 @@
 use std::collections::BTreeMap;
 
 use hearth_obol::wire::state_note::StateNote;
-use hearth_types::{OperatorIndex, UnixMillis};
+use hearth_types::{HOUR_MS, MINUTE_MS, OperatorIndex, UnixMillis};
 
 /// How long each operator gets to send the message before it's the next one's turn.
-const NEXT_SENDER_DELAY_MS: u64 = 5 * 60_000;
+const NEXT_SENDER_DELAY_MS: u64 = 5 * MINUTE_MS;
 /// The shortest time between two messages to one operator.
-const HOUR_MS: u64 = 3_600_000;
+const MIN_MESSAGE_INTERVAL_MS: u64 = HOUR_MS;
 /// The shortest time between two attempts to send a message.
-const RETRY_MS: u64 = 60_000;
+const RETRY_MS: u64 = MINUTE_MS;
 /// The minutes of the day in which we assume that an operator is awake: 08:00 to 22:00.
 const WAKING_MINUTES: std::ops::Range<u16> = 8 * 60..22 * 60;
 
@@ -90,7 +90,8 @@ impl Outages {
     ) -> Option<DueMessage> {
         let ContactedOperator { operator, is_online, is_excused, minute, last_message } = *subject;
         let Operators { now, me, faulty, has_spare, states } = *operators;
-        let is_rate_limit_over = last_message.is_none_or(|last| now.millis_since(last) >= HOUR_MS);
+        let is_rate_limit_over =
+            last_message.is_none_or(|last| now.millis_since(last) >= MIN_MESSAGE_INTERVAL_MS);
 
         // We only say that a node is back if it was us who said that it was offline.
         if is_online {
@@ -159,7 +160,6 @@ mod tests {
     use super::*;
 
     const START: UnixMillis = UnixMillis::new(1_800_000_000_000);
-    const MINUTE_MS: u64 = 60_000;
 
     /// Four operators of which the last one, Sam, may be offline.
     struct Cluster {

@@ -23,13 +23,14 @@ use hearth_obol::wire::notes::Note;
 use hearth_obol::wire::state_note::{ExecutionState, StateNote};
 use hearth_text::text;
 use hearth_types::{
-    BeaconClients, LockHash, ManagedClient, OperatorClients, OperatorIndex, ShareIndex, UnixMillis,
+    BeaconClients, LockHash, MINUTE_MS, ManagedClient, OperatorClients, OperatorIndex, ShareIndex,
+    UnixMillis,
 };
 
 use crate::reported::{describe_condition, fact_title};
 
 /// How long an operator must be offline before we report that we can't reach it.
-const UNSEEN_MS: u64 = 3 * 60_000;
+const UNSEEN_MS: u64 = 3 * MINUTE_MS;
 
 /// All facts about this node, whether the owner discloses them or not.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -467,11 +467,10 @@ impl PeerProtocol for NoteBook {
 mod tests {
     use hearth_crypto::k1::NodeKey;
     use hearth_testkit::operator;
+    use hearth_types::HOUR_MS;
 
     use super::super::test_node::TestNode;
     use super::*;
-
-    const HOUR_MS: u64 = 3_600_000;
 
     #[tokio::test]
     async fn faults_of_a_peer_are_counted_and_contradictions_are_proven() {

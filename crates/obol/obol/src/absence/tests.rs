@@ -1,11 +1,11 @@
 use std::collections::BTreeMap;
 
 use hearth_testkit::operator;
+use hearth_types::MINUTE_MS;
 
 use super::*;
 
 const EPOCH_MS: u64 = 384_000;
-const MINUTE_MS: u64 = 60_000;
 const START_MS: u64 = 1_000 * EPOCH_MS;
 /// Epoch at the start.
 const NOW: u64 = 1_000;

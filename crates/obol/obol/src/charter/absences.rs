@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use hearth_types::{Epoch, OperatorIndex, UnixMillis};
+use hearth_types::{Epoch, HOUR_MS, OperatorIndex, UnixMillis};
 
 use super::ClusterSize;
-use crate::month::{HOUR_MS, Month};
+use crate::month::Month;
 use crate::wire::absence_note::{
     ABSENCE_NOTE, AbsenceId, AbsenceNote, AbsenceReason, PERMISSION_NOTE, read_permission,
 };

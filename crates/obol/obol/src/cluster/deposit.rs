@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::{PublicKey, Signature};
 use hearth_types::{
-    DomainType, ExecutionAddress, ForkVersion, Gwei, Network, Root, SigningRoot, compute_domain,
-    compute_signing_root,
+    DomainType, ExecutionAddress, ForkVersion, GWEI_PER_ETH, Gwei, Network, Root, SigningRoot,
+    compute_domain, compute_signing_root,
 };
 use serde::Deserialize;
 use thiserror::Error;
@@ -19,12 +19,10 @@ use super::read::ParseError;
 use super::shape::{Bounded, Object, parse};
 use super::write::{Json, text};
 
-/// One ETH in Gwei.
-const ETH: u64 = 1_000_000_000;
-const MIN_GWEI: u64 = ETH;
-const MAX_GWEI: u64 = 32 * ETH;
-const MAX_COMPOUNDING: u64 = 2_048 * ETH;
-const MIN_TOTAL_GWEI: u64 = 32 * ETH;
+const MIN_GWEI: u64 = GWEI_PER_ETH;
+const MAX_GWEI: u64 = 32 * GWEI_PER_ETH;
+const MAX_COMPOUNDING: u64 = 2_048 * GWEI_PER_ETH;
+const MIN_TOTAL_GWEI: u64 = 32 * GWEI_PER_ETH;
 /// Version of the deposit tool whose file format is used.
 const DEPOSIT_CLI_VERSION: &str = "2.7.0";
 
@@ -68,8 +66,11 @@ pub fn amounts_to_sign(amounts: &[Gwei], compounding: bool) -> Vec<Gwei> {
         ([], true) => &[1, 8, 32, 256],
         _ => &[],
     };
-    let distinct: BTreeSet<Gwei> =
-        amounts.iter().copied().chain(default.iter().map(|eth| Gwei::new(eth * ETH))).collect();
+    let distinct: BTreeSet<Gwei> = amounts
+        .iter()
+        .copied()
+        .chain(default.iter().map(|eth| Gwei::new(eth * GWEI_PER_ETH)))
+        .collect();
     distinct.into_iter().collect()
 }
 
@@ -232,8 +233,8 @@ pub fn read_deposit_file(json: &[u8], network: &Network) -> Result<Vec<Deposit>,
 
 /// Name of the deposit file for this amount.
 pub fn file_name(amount: Gwei) -> String {
-    let whole = amount.get() / ETH;
-    let rest = amount.get() % ETH;
+    let whole = amount.get() / GWEI_PER_ETH;
+    let rest = amount.get() % GWEI_PER_ETH;
     match (whole, rest) {
         (32, 0) => "deposit-data.json".to_owned(),
         (_, 0) => format!("deposit-data-{whole}eth.json"),

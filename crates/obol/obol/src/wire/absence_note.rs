@@ -6,7 +6,7 @@
 //! rules.
 
 use hearth_crypto::k1::keccak256;
-use hearth_types::{Epoch, OperatorIndex, UnixMillis};
+use hearth_types::{DAY_MS, Epoch, OperatorIndex, UnixMillis};
 use prost::Message as _;
 
 use super::notes::Note;
@@ -16,7 +16,6 @@ pub const ABSENCE_NOTE: &str = "absence";
 /// Kind of notes that permit an absence. Their subject is its [`AbsenceId`].
 pub const PERMISSION_NOTE: &str = "yes";
 
-const DAY_MS: u64 = 86_400_000;
 /// How long these notes are kept. A monthly report needs them during the month after, too.
 const RETENTION_MS: u64 = 62 * DAY_MS;
 const HASHED_PREFIX: &[u8] = b"hearth: absence\n1\n";

@@ -1,7 +1,7 @@
 //! The signed note ([`Note`]) in which an operator tells the rest of the cluster which builders it
 //! signs requests for.
 
-use hearth_types::{MAX_BUILDERS, UnixMillis};
+use hearth_types::{MAX_BUILDERS, MINUTE_MS, UnixMillis};
 use prost::Message as _;
 
 use super::notes::Note;
@@ -12,7 +12,7 @@ pub const BUILDERS_NOTE: &str = "builders";
 /// Maximum length of a body. Versions that don't know this kind reject longer ones.
 pub(super) const MAX_BUILDERS_NOTE_BYTES: usize = 4 << 10;
 /// A note expires, so that a node that has gone silent or was downgraded stops being counted.
-pub(super) const BUILDERS_NOTE_LIFETIME_MS: u64 = 15 * 60_000;
+pub(super) const BUILDERS_NOTE_LIFETIME_MS: u64 = 15 * MINUTE_MS;
 
 /// An operator's builders. The default reports nothing, and has an empty body.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]

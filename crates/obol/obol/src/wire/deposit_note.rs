@@ -1,7 +1,7 @@
 //! The signed note ([`Note`]) in which an operator tells the others that it's making a deposit, so
 //! that two operators don't make the same one.
 
-use hearth_types::{Gwei, UnixMillis};
+use hearth_types::{DAY_MS, Gwei, UnixMillis};
 use prost::Message as _;
 
 use super::notes::Note;
@@ -9,7 +9,6 @@ use super::notes::Note;
 /// The [`Note::kind`] of these notes.
 pub const DEPOSIT_NOTE: &str = "deposit";
 
-const DAY_MS: u64 = 86_400_000;
 /// How long these notes are kept. This is longer than any deposit queue so far.
 const RETENTION_MS: u64 = 62 * DAY_MS;
 

@@ -3,7 +3,7 @@
 //! reports what its own node saw.
 
 use hearth_obol_duties::DrillEnd;
-use hearth_types::{OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{DAY_MS, OperatorIndex, ShareIndex, UnixMillis};
 use prost::Message as _;
 
 use super::absence_note::AbsenceId;
@@ -12,7 +12,6 @@ use super::notes::Note;
 /// Kind of these notes. Their subject is the [`AbsenceId`] of the drill.
 pub const DRILL_NOTE: &str = "result";
 
-const DAY_MS: u64 = 86_400_000;
 /// How long these notes are kept: two years, because results are compared with the previous year's.
 const RETENTION_MS: u64 = 731 * DAY_MS;
 

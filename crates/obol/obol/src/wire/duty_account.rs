@@ -4,7 +4,7 @@
 //! An account contains no addresses, validators or free text. The protocol is specific to Hearth,
 //! and Charon does not support it. Source: hearth.md 9.
 
-use hearth_types::{Duty, DutyKind, Slot};
+use hearth_types::{Duty, DutyKind, HOUR_MS, Slot};
 use prost::Message as _;
 
 /// Protocol name; request and response.
@@ -15,7 +15,7 @@ pub const DUTY_FRAME_BYTES: usize = 512;
 /// Maximum length of the code that says why a duty failed.
 const MAX_CODE_BYTES: usize = 48;
 /// Upper limit for the time of a stage. No duty lasts this long.
-const MAX_MS: u64 = 3_600_000;
+const MAX_MS: u64 = HOUR_MS;
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
 struct Request {

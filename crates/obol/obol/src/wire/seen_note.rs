@@ -2,11 +2,11 @@
 //! arrived, and which attestations were included on chain. It contains only hourly counts. The
 //! cluster's monthly report is computed from these notes.
 
-use hearth_types::UnixMillis;
+use hearth_types::{HOUR_MS, UnixMillis};
 use prost::Message as _;
 
 use super::notes::Note;
-use crate::month::{DAY_HOURS, HOUR_MS, Month};
+use crate::month::{DAY_HOURS, Month};
 
 /// The [`Note::kind`] of these notes.
 pub const SEEN_NOTE: &str = "seen";

@@ -1,7 +1,7 @@
 //! The signed note ([`Note`]) that lists the requests an operator has prepared for the withdrawal
 //! address to send: withdrawals, exits, consolidations and switches to compounding.
 
-use hearth_types::UnixMillis;
+use hearth_types::{DAY_MS, UnixMillis};
 use prost::Message as _;
 
 use super::notes::Note;
@@ -10,7 +10,7 @@ use super::notes::Note;
 pub const STAKE_NOTE: &str = "stake";
 /// Maximum number of requests in a note. This many always fit in the note's size limit.
 const MAX_REQUESTS: usize = 32;
-const MONTH_MS: u64 = 31 * 86_400_000;
+const MONTH_MS: u64 = 31 * DAY_MS;
 
 /// A request that was prepared for the withdrawal address to send.
 #[derive(Clone, Copy, Eq, PartialEq, prost::Message)]

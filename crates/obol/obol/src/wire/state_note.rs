@@ -1,7 +1,7 @@
 //! The signed note ([`Note`]) in which an operator reports its node's health to the rest of the
 //! cluster. It contains counts and dates, but no addresses, names or amounts.
 
-use hearth_types::{OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{MINUTE_MS, OperatorIndex, ShareIndex, UnixMillis};
 use prost::Message as _;
 
 use super::notes::Note;
@@ -10,7 +10,7 @@ use super::notes::Note;
 pub const STATE_NOTE: &str = "state";
 
 /// Time after which a state is outdated.
-const RETENTION_MS: u64 = 15 * 60_000;
+const RETENTION_MS: u64 = 15 * MINUTE_MS;
 /// Maximum number of reported alerts.
 pub const MAX_REPORTED_ALERTS: usize = 16;
 /// Maximum length of a version and of the code of an alert, in bytes.

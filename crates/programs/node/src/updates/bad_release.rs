@@ -18,7 +18,7 @@ use hearth_setup::ClusterImporter;
 use hearth_setup::forming::{FormingHandle, LobbyResources};
 use hearth_status::{NodePresence, Publisher, judge};
 use hearth_testkit::cluster_view;
-use hearth_types::{ClusterId, DutyKind, Slot};
+use hearth_types::{ClusterId, DAY_MS, DutyKind, Slot};
 use hearth_update::{Before, Input, KnownVersions, Timing, UpdateTurn, Version};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -35,7 +35,6 @@ const BAD: Version = Version::new(999, 0, 0);
 const SLOT_MS: u64 = 12_000;
 const EPOCH_SLOTS: u64 = 32;
 const EPOCH_MS: u64 = EPOCH_SLOTS * SLOT_MS;
-const DAY_MS: u64 = 86_400_000;
 /// How many slots pass between the nodes' observations.
 const UPDATE_SLOTS: u64 = 4;
 /// How many epochs to simulate. By then, even a security release would be running everywhere.

@@ -2,12 +2,9 @@
 //!
 //! Source: consensus-specs, altair/beacon-chain.md, "Rewards and penalties".
 
-use hearth_types::{AttestationReward, Gwei};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, AttestationReward, GWEI_PER_ETH, Gwei};
 
 use super::Chain;
-
-const ETHER: u64 = 1_000_000_000;
-const VALIDATOR_STAKE_GWEI: u64 = 32 * ETHER;
 
 /// Mainnet's stake of 36 million ETH, counted in validators of 32 ETH.
 const MAINNET_VALIDATORS: u64 = 1_125_000;
@@ -29,14 +26,14 @@ impl Chain {
         let rounded = |amount: u64, unit: u64| (amount.saturating_add(unit / 2) / unit).max(1);
         let epoch_ms = self.spec.slot_ms() * self.spec.slots_per_epoch();
         let base = rounded(MAINNET_BASE_REWARD * epoch_ms, MAINNET_EPOCH_MS);
-        let stake = VALIDATOR_STAKE_GWEI
+        let stake = ACTIVATION_BALANCE_GWEI
             .saturating_mul(MAINNET_VALIDATORS * MAINNET_SLOT_MS / self.spec.slot_ms());
-        let factor = rounded(base.saturating_mul(stake.isqrt()), ETHER);
+        let factor = rounded(base.saturating_mul(stake.isqrt()), GWEI_PER_ETH);
 
         self.spec.preset.base_reward_factor = factor;
         // The stake at which the rounded factor gives exactly that base reward.
         self.spec.preset.genesis_validators =
-            (factor * ETHER / base).saturating_pow(2) / VALIDATOR_STAKE_GWEI;
+            (factor * GWEI_PER_ETH / base).saturating_pow(2) / ACTIVATION_BALANCE_GWEI;
         self
     }
 }
@@ -57,9 +54,9 @@ pub(crate) struct Rates {
 impl Rates {
     pub(crate) fn for_chain(chain: &Chain) -> Self {
         let preset = chain.spec.preset;
-        let total = VALIDATOR_STAKE_GWEI.saturating_mul(chain.active().max(1));
-        let base = preset.base_reward_factor * ETHER / total.isqrt();
-        let in_slot = base.saturating_mul(total / ETHER) / chain.spec.slots_per_epoch();
+        let total = ACTIVATION_BALANCE_GWEI.saturating_mul(chain.active().max(1));
+        let base = preset.base_reward_factor * GWEI_PER_ETH / total.isqrt();
+        let in_slot = base.saturating_mul(total / GWEI_PER_ETH) / chain.spec.slots_per_epoch();
 
         // The spec's weights are out of 64: 2 for the sync committee, and 8 for the proposer.
         Self {
@@ -72,11 +69,11 @@ impl Rates {
 
     /// Reward or penalty of an epoch for a validator with this effective balance.
     pub(crate) fn attestation(&self, stake: Gwei, has_attested: bool) -> AttestationReward {
-        let stake = if self.follow_stake { stake.get() } else { VALIDATOR_STAKE_GWEI };
+        let stake = if self.follow_stake { stake.get() } else { ACTIVATION_BALANCE_GWEI };
         // The spec's weights for source, target and head, out of 64. A missed head has no penalty.
         let weights = if has_attested { [14, 26, 14] } else { [-14, -26, 0] };
         let [source, target, head] =
-            weights.map(|weight| signed(stake / ETHER * self.base) * weight / 64);
+            weights.map(|weight| signed(stake / GWEI_PER_ETH * self.base) * weight / 64);
         AttestationReward { source, target, head, inactivity: 0 }
     }
 }
@@ -103,7 +100,7 @@ mod tests {
                     .unwrap();
             let rates = Rates::for_chain(&Chain::new(spec, Vec::new()).with_mainnet_amounts());
             let daily = |ether: u64, has_attested| {
-                let gwei = rates.attestation(Gwei::new(ether * ETHER), has_attested).total();
+                let gwei = rates.attestation(Gwei::new(ether * GWEI_PER_ETH), has_attested).total();
                 gwei as f64 / 1e9 * 86_400_000.0 / (slot_ms * slots) as f64
             };
             for (name, found, expected) in [

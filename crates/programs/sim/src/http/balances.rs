@@ -11,7 +11,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_types::{Epoch, ExecutionAddress, Gwei, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    ACTIVATION_BALANCE_GWEI, Epoch, ExecutionAddress, Gwei, Slot, ValidatorIndex, ValidatorPubkey,
+};
 use serde_json::{Value, json};
 
 use super::contracts::Contracts;
@@ -20,8 +22,6 @@ use super::payloads;
 use crate::chain::{Chain, Rates};
 use crate::requests::{Constants, Effect, PendingWithdrawal, State, Validator};
 
-const ETHER: u64 = 1_000_000_000;
-const VALIDATOR_STAKE_GWEI: u64 = 32 * ETHER;
 /// How many epochs' balances are kept, and how many blocks' withdrawals.
 pub(super) const MAX_KEPT: usize = 256;
 /// How many epochs' full validator records and withdrawal queues are kept.
@@ -258,7 +258,7 @@ impl Ledger {
                 }
 
                 let stake =
-                    known.map_or(Gwei::new(VALIDATOR_STAKE_GWEI), |it| it.effective_balance);
+                    known.map_or(Gwei::new(ACTIVATION_BALANCE_GWEI), |it| it.effective_balance);
                 let votes = chain.inclusions(*validator, slots.clone());
                 let attested = votes.iter().any(|vote| vote.included_in.is_some());
                 self.earn(*validator, rates.attestation(stake, attested).total());
@@ -266,7 +266,7 @@ impl Ledger {
         }
 
         self.state.epoch = epoch;
-        self.state.total_active_balance = VALIDATOR_STAKE_GWEI.saturating_mul(chain.active());
+        self.state.total_active_balance = ACTIVATION_BALANCE_GWEI.saturating_mul(chain.active());
         if has_new_stakes || !self.state.withdrawals.is_empty() {
             self.update_records(&stakes, chain);
         }
@@ -442,7 +442,7 @@ impl Ledger {
 mod tests {
     use hearth_crypto::SecretKey;
     use hearth_testkit::chain_spec;
-    use hearth_types::{ExecutionAddress, ForkName};
+    use hearth_types::{ExecutionAddress, ForkName, GWEI_PER_ETH};
 
     use super::super::deposits::DEFAULT_CREDENTIALS;
     use super::*;
@@ -456,16 +456,19 @@ mod tests {
         let balances = Balances::default();
         let deposits = Deposits::default();
         deposits.set_credentials(first, DEFAULT_CREDENTIALS);
-        deposits.top_up(first, Gwei::new(ETHER), Slot::new(9));
+        deposits.top_up(first, Gwei::new(GWEI_PER_ETH), Slot::new(9));
         chain.advance(Slot::new(30));
         balances.advance(&chain, &deposits);
         assert_eq!(balances.at(Slot::new(27)), None, "it is not the first slot of an epoch");
         let state = balances.at(Slot::new(28)).unwrap();
         let [first, second] = [0, 1].map(|index| state[&ValidatorIndex::new(index)]);
         assert!(first.earned < 0 && first.earned == second.earned, "neither validator attested");
-        assert_eq!([first, second].map(|it| it.deposited), [33 * ETHER, 32 * ETHER]);
+        assert_eq!([first, second].map(|it| it.deposited), [33 * GWEI_PER_ETH, 32 * GWEI_PER_ETH]);
         assert!(first.withdrawn > 0 && second.withdrawn == 0);
-        assert!(first.balance() <= VALIDATOR_STAKE_GWEI && second.balance() < VALIDATOR_STAKE_GWEI);
+        assert!(
+            first.balance() <= ACTIVATION_BALANCE_GWEI
+                && second.balance() < ACTIVATION_BALANCE_GWEI
+        );
     }
 
     #[test]
@@ -475,7 +478,7 @@ mod tests {
         let mut chain = Chain::new(chain_spec(ForkName::Fulu, 4), keys.into());
         let balances = Balances::default();
         let deposits = Deposits::default();
-        deposits.set_stake(key, DEFAULT_CREDENTIALS, Gwei::new(34 * ETHER));
+        deposits.set_stake(key, DEFAULT_CREDENTIALS, Gwei::new(34 * GWEI_PER_ETH));
         let owner = ExecutionAddress::new(*DEFAULT_CREDENTIALS.as_bytes().last_chunk().unwrap());
         let data = key.as_bytes().repeat(2);
         balances
@@ -488,8 +491,8 @@ mod tests {
                 balances.validator(ValidatorIndex::new(0), None, &chain, &deposits).unwrap();
             (
                 it.withdrawal_credentials.as_bytes()[0],
-                it.balance / ETHER,
-                it.effective_balance.get() / ETHER,
+                it.balance / GWEI_PER_ETH,
+                it.effective_balance.get() / GWEI_PER_ETH,
             )
         });
         assert_eq!(seen, [(1, 34, 32), (2, 32, 32), (2, 34, 34)]);

@@ -17,7 +17,8 @@ use axum::response::Response;
 use axum::routing::get;
 use hearth_crypto::{PublicKey, Signature};
 use hearth_types::{
-    ChainSpec, DepositMessage, Epoch, Gwei, Root, SignatureBytes, Slot, ValidatorPubkey,
+    ACTIVATION_BALANCE_GWEI, ChainSpec, DepositMessage, Epoch, Gwei, Root, SignatureBytes, Slot,
+    ValidatorPubkey,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,8 +31,6 @@ pub const DEFAULT_CREDENTIALS: Root = Root::new([
     0xad,
 ]);
 
-const ETH: u64 = 1_000_000_000;
-const ACTIVATION_BALANCE_GWEI: u64 = 32 * ETH;
 /// Epochs between a block and its finality.
 const FINAL_AFTER: u64 = 2;
 /// Epochs between the full stake and the first duty. Real chains have a queue.
@@ -382,7 +381,9 @@ async fn pending(State(chain): State<SharedChain>) -> Response {
 #[cfg(test)]
 mod tests {
     use hearth_crypto::SecretKey;
-    use hearth_types::{ForkName, ForkSchedule, ForkVersion, ScheduledFork, UnixMillis};
+    use hearth_types::{
+        ForkName, ForkSchedule, ForkVersion, GWEI_PER_ETH, ScheduledFork, UnixMillis,
+    };
 
     use super::*;
 
@@ -397,7 +398,7 @@ mod tests {
     /// Deposit file for the launchpad, signed by `by`.
     fn file(of: &SecretKey, by: &SecretKey, credentials: Root, eth: u64) -> Vec<u8> {
         let pubkey = ValidatorPubkey::new(of.public_key().to_bytes());
-        let amount = Gwei::new(eth * ETH);
+        let amount = Gwei::new(eth * GWEI_PER_ETH);
         let message =
             DepositMessage { pubkey, withdrawal_credentials: *credentials.as_bytes(), amount };
         let signature = by.sign(&message.signing_root(GENESIS)).to_bytes();
@@ -421,7 +422,7 @@ mod tests {
         let key = ValidatorPubkey::new(own.public_key().to_bytes());
         let seen = |head| {
             let stake = deposits.stake(&key, &spec, Slot::new(head));
-            stake.map(|stake| (stake.status, stake.balance.get() / ETH, stake.credentials))
+            stake.map(|stake| (stake.status, stake.balance.get() / GWEI_PER_ETH, stake.credentials))
         };
         assert_eq!(
             seen(0),
@@ -436,7 +437,7 @@ mod tests {
         deposits.take_file(&file(&own, &own, theirs, 1), Slot::new(3)).unwrap();
         assert_eq!(seen(8), None, "they are not final before the third epoch is");
         assert_eq!(seen(12), Some(("pending_initialized", 2, DEFAULT_CREDENTIALS)));
-        deposits.top_up(key, Gwei::new(31 * ETH), Slot::new(13));
+        deposits.top_up(key, Gwei::new(31 * GWEI_PER_ETH), Slot::new(13));
         assert_eq!(seen(24), Some(("pending_queued", 33, DEFAULT_CREDENTIALS)));
         assert_eq!(seen(32), Some(("active_ongoing", 33, DEFAULT_CREDENTIALS)));
     }

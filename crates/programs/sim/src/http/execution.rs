@@ -13,7 +13,7 @@ use axum::routing::post;
 use axum::{Json, Router};
 use hearth_types::{
     BlockHash, BlockRef, ChainSpec, ContractLog, Epoch, ExecutionAddress, Network, Root,
-    SignatureBytes, Slot, ValidatorPubkey,
+    SignatureBytes, Slot, ValidatorPubkey, Wei,
 };
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -31,7 +31,7 @@ pub const CHAIN_ID: u64 = 3_735_928;
 /// The path at which a simulated beacon node serves JSON-RPC.
 pub(super) const PATH: &str = "/execution";
 /// One Gwei in wei. `GWEI * GWEI` is one ETH.
-pub(super) const GWEI: u128 = 1_000_000_000;
+pub(super) const GWEI: u128 = Wei::GWEI.get();
 /// The suggested price of gas. No simulated transaction is charged for it.
 const GAS_PRICE_WEI: u128 = GWEI;
 

@@ -18,7 +18,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::get;
-use hearth_types::{ChainSpec, Slot, ValidatorIndex};
+use hearth_types::{ChainSpec, GWEI_PER_ETH, Slot, ValidatorIndex};
 pub use safe::SafeTransaction;
 use serde_json::json;
 pub use wallet::{PaymentError, WALLET, sign};
@@ -33,7 +33,6 @@ pub const SLOT_MS: u64 = 3_000;
 /// Slots in an epoch.
 pub const SLOTS_PER_EPOCH: u64 = 1;
 
-const ETHER: u64 = 1_000_000_000;
 /// With a shorter lookahead, a node could fetch an epoch's duties before an exit removes them.
 const SEED_LOOKAHEAD: u64 = 2;
 /// Epochs that it takes for a fully staked validator to become eligible for activation, and for
@@ -66,8 +65,8 @@ impl SharedChain {
             // As on mainnet, a request is finalized while it's still waiting in its queue.
             withdrawability_delay: 6,
             // The largest validator passes each queue in one epoch.
-            min_churn: 4_096 * ETHER,
-            max_exit_churn: 2_048 * ETHER,
+            min_churn: 4_096 * GWEI_PER_ETH,
+            max_exit_churn: 2_048 * GWEI_PER_ETH,
             ..Constants::default()
         });
         shared

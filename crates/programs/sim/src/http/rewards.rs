@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::extract::{Json, Path, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use hearth_types::{Epoch, Gwei, ValidatorIndex};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, Epoch, Gwei, ValidatorIndex};
 use serde_json::json;
 
 use super::{SharedChain, data, refuse};
 use crate::chain::Rates;
 
 /// The effective balance that's assumed for a validator without a record.
-const STAKE: Gwei = Gwei::new(32_000_000_000);
+const STAKE: Gwei = Gwei::new(ACTIVATION_BALANCE_GWEI);
 
 /// Responds with the attestation rewards for an epoch. They're only known once the following epoch
 /// has ended.

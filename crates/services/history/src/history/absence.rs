@@ -11,10 +11,10 @@
 use std::collections::BTreeMap;
 
 use hearth_api::history::{OperatorTally, Step};
-use hearth_types::{ClusterId, Epoch, ValidatorIndex};
+use hearth_types::{ClusterId, Epoch, HOUR_MS, ValidatorIndex};
 use rusqlite::{OptionalExtension as _, params};
 
-use super::store::{HOUR_MS, Store, clamp, number};
+use super::store::{Store, clamp, number};
 
 pub(super) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS checked (

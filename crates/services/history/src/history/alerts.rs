@@ -3,9 +3,10 @@
 //! They have their own table, so that older versions can still open the file.
 
 use hearth_api::alerts::Alert;
+use hearth_types::HOUR_MS;
 use rusqlite::params;
 
-use super::store::{HOUR_MS, Store, number};
+use super::store::{Store, number};
 
 pub(super) const TABLE: &str = "
     CREATE TABLE IF NOT EXISTS alerts (

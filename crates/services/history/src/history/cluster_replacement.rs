@@ -156,11 +156,10 @@ mod tests {
     use hearth_api::duty::{DutyOutcome, Trace};
     use hearth_api::history::{HistoryRequest, Period};
     use hearth_api::performance::VoteSums;
-    use hearth_types::{DutyKind, Slot, ValidatorIndex};
+    use hearth_types::{DutyKind, HOUR_MS, Slot, ValidatorIndex};
 
     use super::*;
     use crate::history::compared::DutyOwner;
-    use crate::history::store::HOUR_MS;
 
     #[test]
     fn history_continues_with_the_new_numbers_of_the_operators() {

@@ -13,10 +13,10 @@ use std::ops::Range;
 use hearth_api::error::UiError;
 use hearth_api::performance::{PerformanceReply, VoteStep, VoteSums};
 use hearth_text::text;
-use hearth_types::{ClusterId, ValidatorIndex};
+use hearth_types::{ClusterId, HOUR_MS, ValidatorIndex};
 use rusqlite::{Connection, Row, params};
 
-use super::store::{HOUR_MS, Store, number};
+use super::store::{Store, number};
 
 /// The column `whose` holds a [`DutyOwner::key`].
 pub(super) const TABLE: &str = "

@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::performance::VoteSums;
-use hearth_types::DutyKind;
+use hearth_types::{DutyKind, HOUR_MS};
 use rusqlite::{OptionalExtension as _, Transaction, params};
 
 use super::compared;
 use super::records::{self, COLUMNS};
-use super::store::{HOUR_MS, Store, number};
+use super::store::{Store, number};
 
 /// How long rows are kept: the longest period that can be requested, plus a day.
 pub(super) const KEPT_HOURS: u64 = 31 * 24;

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use hearth_api::earnings::{Earned, EarningsView, FirstBlock, MissCost, PaidBack};
 use hearth_api::history::Period;
 use hearth_status::Settlement;
-use hearth_types::{ClusterId, DutyKind, Epoch, Gwei, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Epoch, Gwei, HOUR_MS, ValidatorIndex};
 use rusqlite::{OptionalExtension as _, params};
 use serde::{Deserialize, Serialize};
 
-use super::store::{HOUR_MS, Store, clamp, number};
+use super::store::{Store, clamp, number};
 
 /// A row of `earnings` covers the hours from `since` to `hour`. The two only differ if the node was
 /// off. `unknown` counts the updates in the row whose earnings aren't known.

@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 
 use hearth_api::error::UiError;
 use hearth_api::ssv_operator::{OperatorRecord, OwnMonth, OwnVotes};
+use hearth_types::HOUR_MS;
 use rusqlite::{Row, params};
 
 use super::DutyHistory;
-use super::store::{HOUR_MS, Store, clamp, number};
+use super::store::{Store, clamp, number};
 
 pub(super) const TABLE: &str = "
     CREATE TABLE IF NOT EXISTS own_votes (

@@ -151,10 +151,11 @@ impl CompactDuty {
 mod tests {
     use hearth_api::duty::{DutyStage, PayloadOnChain};
     use hearth_status::Miss;
+    use hearth_types::HOUR_MS;
     use rusqlite::{Connection, params};
 
     use super::super::duties::KEPT_HOURS;
-    use super::super::store::{HOUR_MS, Store};
+    use super::super::store::Store;
     use super::*;
 
     const CLUSTER: ClusterId = ClusterId::new([1; 32]);

@@ -16,7 +16,6 @@ use super::{absence, alerts, compared, earnings, hour_totals, nicknames, watched
 /// The version of the main tables. An older file is migrated, and a newer one is renamed and
 /// replaced.
 const SCHEMA_VERSION: i64 = 2;
-pub(super) const HOUR_MS: u64 = 3_600_000;
 
 /// The size of SQLite's own page cache. The operating system also caches frequently read pages.
 const CACHE_KIB: i64 = 256;

@@ -5,11 +5,11 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::history::{
     Effectiveness, HistoryReply, HistoryRequest, OperatorTally, Period, Step, Tally, ValidatorTally,
 };
-use hearth_types::{ClusterId, ValidatorIndex};
+use hearth_types::{ClusterId, HOUR_MS, ValidatorIndex};
 use rusqlite::params;
 
 use super::records::{self, COLUMNS};
-use super::store::{HOUR_MS, Store, clamp, number};
+use super::store::{Store, clamp, number};
 
 /// Most validators in a reply, those with the most missed duties first.
 const MAX_VALIDATORS: usize = 2_000;

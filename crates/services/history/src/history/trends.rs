@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 use hearth_api::earnings::Earned;
 use hearth_api::error::UiError;
 use hearth_api::trends::{EarnedDay, OperatorDay, TrendsReply, ValidatorFigures};
-use hearth_types::{ClusterId, Gwei, ValidatorIndex};
+use hearth_types::{ClusterId, DAY_MS, Gwei, HOUR_MS, ValidatorIndex};
 use rusqlite::{Connection, Row, params};
 
 use super::DutyHistory;
 use super::earnings::HAS_ESTIMATE;
-use super::store::{HOUR_MS, Store, clamp, number};
+use super::store::{Store, clamp, number};
 
 /// `latencies` has the round-trip times to each operator, by hour. The rows of `validator_earnings`
 /// are running totals since `since_ms`, and are never removed.
@@ -39,7 +39,6 @@ pub(super) const TABLES: &str = "
         PRIMARY KEY (cluster, validator)) WITHOUT ROWID;
 ";
 
-const DAY_MS: u64 = 24 * HOUR_MS;
 /// How many days the operator and attestation statistics cover, including today.
 const DAYS: u64 = 30;
 

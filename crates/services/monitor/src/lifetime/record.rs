@@ -6,20 +6,19 @@
 
 use std::collections::VecDeque;
 
+use hearth_types::{HOUR_MS, MINUTE_MS};
 use serde::{Deserialize, Serialize};
 
 use super::StopReason;
 
-const MINUTE: u64 = 60_000;
-const HOUR: u64 = 60 * MINUTE;
 /// Downtime is only reported if it's longer than this.
-const LONG_ABSENCE_MS: u64 = 30 * MINUTE;
+const LONG_ABSENCE_MS: u64 = 30 * MINUTE_MS;
 /// Unexpected exits within an hour that count as a crash loop.
 const CRASH_LOOP_EXITS: usize = 3;
 /// Maximum number of stored exits. The oldest are dropped first.
 const MAX_EXITS: usize = 20;
 /// A crash loop is reported again after this time.
-const REMIND_MS: u64 = 24 * HOUR;
+const REMIND_MS: u64 = 24 * HOUR_MS;
 /// Maximum length of the stored reason for an exit.
 const MAX_REASON_BYTES: usize = 500;
 
@@ -142,7 +141,7 @@ impl Record {
         // Forget the last notification if this exit deserves a new one: either it starts a new
         // series of exits, or it's time for a reminder.
         let is_new_series =
-            self.exits.back().is_none_or(|last| at_ms.saturating_sub(last.at_ms) > HOUR);
+            self.exits.back().is_none_or(|last| at_ms.saturating_sub(last.at_ms) > HOUR_MS);
         self.told.take_if(|told| is_new_series || at_ms.saturating_sub(told.at_ms) > REMIND_MS);
 
         let reason = reason.map(|reason| hearth_api::text::plain(reason, MAX_REASON_BYTES));
@@ -186,7 +185,7 @@ impl Record {
     /// Latest unexpected exit, with the number of exits within the hour before it.
     pub(crate) fn latest_exit(&self) -> Option<(&Exit, u32)> {
         let last = self.exits.back()?;
-        let within = |exit: &&Exit| last.at_ms.saturating_sub(exit.at_ms) <= HOUR;
+        let within = |exit: &&Exit| last.at_ms.saturating_sub(exit.at_ms) <= HOUR_MS;
         Some((last, u32::try_from(self.exits.iter().filter(within).count()).unwrap_or(u32::MAX)))
     }
 
@@ -213,7 +212,7 @@ impl Record {
     /// right after the restart or, for a crash loop, an hour after the last exit.
     pub(crate) fn take_recovery(&mut self, now_ms: u64) -> bool {
         let last_ms = self.exits.back().map_or(0, |last| last.at_ms);
-        let stable = now_ms.saturating_sub(last_ms) > HOUR;
+        let stable = now_ms.saturating_sub(last_ms) > HOUR_MS;
         let Some(told) = &mut self.told else { return false };
         let due = self.running && told.open && (!told.looping || stable);
         if due {
@@ -238,11 +237,11 @@ impl Record {
 mod tests {
     use super::*;
 
-    const START: u64 = 1_000 * HOUR;
+    const START: u64 = 1_000 * HOUR_MS;
 
     /// Runs for a minute, is killed and starts again.
     fn crash(record: &mut Record, now_ms: &mut u64) {
-        *now_ms += MINUTE;
+        *now_ms += MINUTE_MS;
         record.alive(*now_ms);
         record.begin(*now_ms);
     }
@@ -262,9 +261,9 @@ mod tests {
             }
             assert!(!record.take_recovery(now_ms));
         }
-        assert!(record.take_recovery(now_ms + HOUR + 1));
-        assert!(!record.take_recovery(now_ms + HOUR + 1), "once");
-        now_ms += 2 * HOUR;
+        assert!(record.take_recovery(now_ms + HOUR_MS + 1));
+        assert!(!record.take_recovery(now_ms + HOUR_MS + 1), "once");
+        now_ms += 2 * HOUR_MS;
         record.alive(now_ms);
         crash(&mut record, &mut now_ms);
         assert!(!record.exit_is_reported(), "another exit after a quiet time");
@@ -274,11 +273,11 @@ mod tests {
     fn recovery_is_reported_at_the_next_start() {
         let mut record = Record::default();
         record.begin(START);
-        record.exit(START + MINUTE, Some("the signing thread ended"));
-        record.set_exit_reported(START + MINUTE, true);
-        assert!(!record.take_recovery(START + MINUTE), "it is still down");
-        record.begin(START + 2 * MINUTE);
-        assert!(record.exit_is_reported() && record.take_recovery(START + 2 * MINUTE));
+        record.exit(START + MINUTE_MS, Some("the signing thread ended"));
+        record.set_exit_reported(START + MINUTE_MS, true);
+        assert!(!record.take_recovery(START + MINUTE_MS), "it is still down");
+        record.begin(START + 2 * MINUTE_MS);
+        assert!(record.exit_is_reported() && record.take_recovery(START + 2 * MINUTE_MS));
     }
 
     #[test]
@@ -291,16 +290,16 @@ mod tests {
             record.latest_exit().map(|(exit, times)| (exit.reason.clone().unwrap(), times))
         };
         assert_eq!(latest(&record), Some(("a fault".into(), 1)));
-        record.confirm_exit(START + MINUTE, Some("it ended with code 1"));
+        record.confirm_exit(START + MINUTE_MS, Some("it ended with code 1"));
         assert_eq!(
             latest(&record),
             Some(("it ended with code 1".into(), 2)),
             "it failed at the start"
         );
-        record.begin(START + MINUTE);
-        record.confirm_exit(START + 2 * MINUTE, Some("memory ran out"));
+        record.begin(START + MINUTE_MS);
+        record.confirm_exit(START + 2 * MINUTE_MS, Some("memory ran out"));
         assert_eq!(latest(&record), Some(("memory ran out".into(), 3)));
-        record.begin(START + 3 * MINUTE);
+        record.begin(START + 3 * MINUTE_MS);
         assert_eq!(latest(&record).unwrap().1, 3, "the exit is already recorded");
     }
 
@@ -337,14 +336,14 @@ mod tests {
             record.alive(START + to);
             record
         };
-        assert_eq!(sleep(0, 30 * MINUTE).gap(), None);
-        let night = Gap { from_ms: START, to_ms: START + 9 * HOUR, told: false };
-        assert_eq!(sleep(0, 9 * HOUR).gap(), Some(night));
+        assert_eq!(sleep(0, 30 * MINUTE_MS).gap(), None);
+        let night = Gap { from_ms: START, to_ms: START + 9 * HOUR_MS, told: false };
+        assert_eq!(sleep(0, 9 * HOUR_MS).gap(), Some(night));
         for (by_owner, gap) in [(false, Some(night)), (true, None)] {
             let mut record = Record::default();
             record.begin(START);
             record.stop(START, by_owner);
-            record.begin(START + 9 * HOUR);
+            record.begin(START + 9 * HOUR_MS);
             assert_eq!(record.gap(), gap, "stopped by the owner: {by_owner}");
             assert!(record.latest_exit().is_none());
         }
@@ -389,7 +388,7 @@ mod tests {
     fn record_has_a_size_limit() {
         let mut record = Record::default();
         for minute in 0..1_000 {
-            record.exit(START + minute * MINUTE, Some(&"x".repeat(9_000)));
+            record.exit(START + minute * MINUTE_MS, Some(&"x".repeat(9_000)));
         }
         assert!(serde_json::to_vec(&record).unwrap().len() < 2 * MAX_EXITS * MAX_REASON_BYTES);
     }

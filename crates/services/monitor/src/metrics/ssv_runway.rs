@@ -2,13 +2,11 @@
 //! so low that they can be liquidated.
 
 use hearth_status::{SsvBalance, SsvStatus};
-use hearth_types::UnixMillis;
+use hearth_types::{DAY_MS, UnixMillis};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[derive(Clone, Debug, Hash, PartialEq, Eq, EncodeLabelSet)]
 struct SsvLabel {

@@ -13,18 +13,17 @@ use hearth_api::view::NodeState;
 use hearth_history::AbsenceHour;
 use hearth_history::chain_search::{EpochsQuery, EpochsResult};
 use hearth_status::Absence;
-use hearth_types::{ChainSpec, ClusterId, Epoch, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, Epoch, HOUR_MS, MINUTE_MS, UnixMillis, ValidatorIndex};
 
 use super::epochs::{Pause, UncheckedEpochs};
 use super::{FollowedChain, StatusTask};
 
-const HOUR_MS: u64 = 3_600_000;
 /// Downtime further back than this isn't counted. The history doesn't reach further either.
 const MAX_COUNTED_MS: u64 = 31 * 24 * HOUR_MS;
 /// Only this many epochs at the end of an absence are looked up on chain. It's a day on mainnet.
 const MAX_SEARCHED_EPOCHS: u64 = 225;
 /// Absences of a node's clusters that end within this time count as one.
-const SAME_ABSENCE_MS: u64 = 60_000;
+const SAME_ABSENCE_MS: u64 = MINUTE_MS;
 
 impl StatusTask {
     /// Finds the past attestations that have no result on this node, counts them as unknown, and

@@ -19,10 +19,10 @@ use hearth_status::{
 };
 use hearth_text::text;
 use hearth_types::system::System;
-use hearth_types::{ClusterId, DutyKind, ShareIndex, ValidatorIndex};
+use hearth_types::{ClusterId, DAY_MS, DutyKind, ShareIndex, ValidatorIndex};
 
 /// Longest snooze: a week.
-const MAX_SNOOZE_MS: u64 = 7 * 24 * 3_600_000;
+const MAX_SNOOZE_MS: u64 = 7 * DAY_MS;
 
 /// Current alerts and their suppression.
 #[derive(Debug, Default)]

@@ -16,13 +16,11 @@ use hearth_api::view::NodeView;
 use hearth_history::{AbsenceHour, DutyHistory};
 use hearth_status::AwaitedBlocks;
 use hearth_text::text;
-use hearth_types::{ClusterId, DutyKind, ExecutionAddress, UnixMillis};
+use hearth_types::{ClusterId, DutyKind, ExecutionAddress, HOUR_MS, UnixMillis};
 
 use super::duty_log::DutyLog;
 pub use own::CommitteeNames;
 use own::OwnCommittees;
-
-const HOUR_MS: u64 = 3_600_000;
 
 /// What the status task knows about the committees, beyond what the view shows.
 #[derive(Default)]

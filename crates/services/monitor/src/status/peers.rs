@@ -6,10 +6,10 @@ use std::time::Duration;
 use hearth_api::deposit::ChainCheck;
 use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterView, ConnectionPath, OperatorStatus};
-use hearth_types::{OperatorIndex, UnixMillis};
+use hearth_types::{MINUTE_MS, OperatorIndex, UnixMillis};
 
 /// A peer counts as offline if nothing has been heard from it for this long.
-const SILENCE_MS: u64 = 60_000;
+const SILENCE_MS: u64 = MINUTE_MS;
 /// Used instead of [`SILENCE_MS`] for a peer that hasn't connected since this node started.
 const FIRST_SEARCH_MS: u64 = 30_000;
 

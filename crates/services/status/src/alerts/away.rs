@@ -2,8 +2,9 @@
 //! computer that sleeps every night has one continuous alert, and not a new one each morning.
 
 use hearth_api::alerts::{AlertKind, Severity};
+use hearth_types::MINUTE_MS;
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding};
 
 /// An absence of at least this many minutes raises an alert.
 pub(super) const AWAY_MINUTES: u64 = 30;
@@ -11,9 +12,9 @@ pub(super) const AWAY_MINUTES: u64 = 30;
 pub(super) const AWAY_MISSES: u32 = 3;
 /// How long the alert lasts after an absence. This is more than a day, so that the next night's
 /// sleep extends the alert.
-const ALERT_DURATION_MS: u64 = 25 * 60 * MINUTE;
+const ALERT_DURATION_MS: u64 = 25 * 60 * MINUTE_MS;
 /// How long to wait for the chain to show which attestations the absence cost.
-const RESULT_TIMEOUT_MS: u64 = 60 * MINUTE;
+const RESULT_TIMEOUT_MS: u64 = 60 * MINUTE_MS;
 
 /// A period in which the node took no part in duties, because it was off or its computer was
 /// asleep.
@@ -38,7 +39,7 @@ pub struct Absence {
 pub(super) fn finding(now_ms: u64, absence: Option<Absence>, clock_error_ms: u64) -> Finding {
     let Absence { from_ms, until_ms, asleep, missed, unknown, open } = absence.unwrap_or_default();
     let away_ms = until_ms.saturating_sub(from_ms);
-    let minutes = away_ms / MINUTE;
+    let minutes = away_ms / MINUTE_MS;
     let since_return_ms = now_ms.saturating_sub(until_ms);
 
     let verdict = match absence {
@@ -51,7 +52,7 @@ pub(super) fn finding(now_ms: u64, absence: Option<Absence>, clock_error_ms: u64
     };
 
     // A clock that jumps ahead looks like a sleep of the same length.
-    let may_be_clock_jump = asleep && away_ms <= clock_error_ms.saturating_add(MINUTE);
+    let may_be_clock_jump = asleep && away_ms <= clock_error_ms.saturating_add(MINUTE_MS);
     let unknown = unknown.saturating_add(open);
     Finding {
         cause: Cause::NodeAway,

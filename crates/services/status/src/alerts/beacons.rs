@@ -4,18 +4,19 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::beacons::{BeaconExcuse, BeaconState, BeaconView};
 use hearth_api::view::NodeView;
+use hearth_types::MINUTE_MS;
 
 use super::blocks::unreadable_blocks;
 use super::clients;
-use super::engine::{AlertEngine, AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AlertEngine, AlertVerdict, Cause, Delays, Finding};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 
-const BEACON_DOWN: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 2 * MINUTE };
-const BEACON_SLOW: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 2 * MINUTE };
+const BEACON_DOWN: Delays = Delays { raise_ms: 2 * MINUTE_MS, clear_ms: 2 * MINUTE_MS };
+const BEACON_SLOW: Delays = Delays { raise_ms: 5 * MINUTE_MS, clear_ms: 2 * MINUTE_MS };
 /// How long after a wrong clock has been corrected it can still explain why a beacon node refuses
 /// requests. By then, the beacon node has either served another request, or its refusals have
 /// expired.
-const AFTER_WRONG_CLOCK_MS: u64 = 25 * MINUTE;
+const AFTER_WRONG_CLOCK_MS: u64 = 25 * MINUTE_MS;
 
 impl AlertEngine {
     /// Adds the findings about the beacon nodes.

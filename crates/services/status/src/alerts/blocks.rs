@@ -3,12 +3,13 @@
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::view::NodeView;
+use hearth_types::MINUTE_MS;
 
-use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AlertVerdict, Cause, Delays, Finding};
 
 /// The alert starts at once, because `blocks_error` is only set after requests have been failing
 /// for an epoch.
-const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 2 * MINUTE };
+const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 2 * MINUTE_MS };
 
 /// Checks whether every usable beacon node fails to serve blocks. One that serves them is enough.
 pub(super) fn unreadable_blocks(view: &NodeView) -> Finding {

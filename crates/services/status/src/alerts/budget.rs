@@ -4,8 +4,9 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::charter::VoteBudget;
 use hearth_api::view::ClusterView;
+use hearth_types::DAY_MS;
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Finding};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding};
 
 /// The alert starts when one day has used a quarter of the month's budget, and has at least this
 /// many late or missed attestations.
@@ -19,7 +20,8 @@ pub(super) fn finding(cluster: &ClusterView, epoch_ms: u64, explained: bool) -> 
     let day = cluster.budget.map(|budget| budget.day).unwrap_or_default();
     // A validator that was stopped because another client signs for it misses one attestation per
     // epoch on purpose. Those misses don't count.
-    let intended = u64::from(cluster.signed_elsewhere).saturating_mul(DAY / epoch_ms.max(1) * VOTE);
+    let intended =
+        u64::from(cluster.signed_elsewhere).saturating_mul(DAY_MS / epoch_ms.max(1) * VOTE);
     let votes = |thousandths: u64| u32::try_from(thousandths / VOTE).unwrap_or(u32::MAX);
     Finding {
         cause: Cause::BudgetUsed(cluster.id),

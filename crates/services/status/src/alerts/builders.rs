@@ -5,12 +5,13 @@ use hearth_api::builders::BuilderCount;
 use hearth_api::feature::Feature;
 use hearth_api::view::ClusterView;
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 use super::upgrades::date;
 
 /// After a start, the operators' lists take a few minutes to arrive.
-const THRESHOLD_DELAYS: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 0 };
+const THRESHOLD_DELAYS: Delays = Delays { raise_ms: 5 * MINUTE_MS, clear_ms: 0 };
 
 /// Checks that this node lists a builder, and that some builder has a threshold of operators.
 pub(super) fn builders_finding(cluster: &ClusterView) -> Finding {

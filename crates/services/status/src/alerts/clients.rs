@@ -76,8 +76,9 @@ mod tests {
     use hearth_api::self_report::IdleReason;
     use hearth_api::view::{OperatorState, OperatorStatus};
     use hearth_testkit::cluster_view;
+    use hearth_types::MINUTE_MS;
 
-    use super::super::engine::{AlertEngine, MINUTE};
+    use super::super::engine::AlertEngine;
     use super::*;
 
     const OWN: &str = "http://127.0.0.1:5052";
@@ -94,7 +95,7 @@ mod tests {
             let view = syncing(has_cluster.then(cluster), first_sync, url);
             let mut engine = AlertEngine::default();
             for minute in 0..10 {
-                engine.update(minute * MINUTE, &view);
+                engine.update(minute * MINUTE_MS, &view);
             }
             let alert = engine
                 .current()
@@ -121,7 +122,7 @@ mod tests {
                 if minute == 10 {
                     view.clusters[0].seats[3].state = OperatorState::Offline;
                 }
-                engine.update(minute * MINUTE, &view);
+                engine.update(minute * MINUTE_MS, &view);
             }
             let alert =
                 engine.current().into_iter().find(|alert| alert.kind.code() == "no_beacon_node");

@@ -3,11 +3,12 @@
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::checks::{Check, Grade, Measured};
+use hearth_types::{MINUTE_MS, SECOND_MS};
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE, SECOND};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 
-const CLOCK_OFF: Delays = Delays { raise_ms: MINUTE, clear_ms: MINUTE };
-const ON_BATTERY: Delays = Delays { raise_ms: 30 * SECOND, clear_ms: 0 };
+const CLOCK_OFF: Delays = Delays { raise_ms: MINUTE_MS, clear_ms: MINUTE_MS };
+const ON_BATTERY: Delays = Delays { raise_ms: 30 * SECOND_MS, clear_ms: 0 };
 
 /// How far off the computer's clock is, in milliseconds, or 0 if that's unknown.
 pub(super) fn clock_error_ms(checks: &[Check]) -> u64 {

@@ -16,7 +16,7 @@ use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::feature::Feature;
 use hearth_api::text::plain;
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorStatus, StartStep};
-use hearth_types::{ClusterId, DutyKind, ShareIndex, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, MINUTE_MS, SECOND_MS, ShareIndex, ValidatorIndex};
 
 use super::away::{self, Absence};
 use super::builders::builders_finding;
@@ -37,9 +37,6 @@ use super::upgrades::{gloas_findings, new_rules_findings};
 use super::{budget, clients, computer, doppelganger, finality, forks, safe};
 use crate::operator_state::proof_slots;
 
-pub(super) const SECOND: u64 = 1_000;
-pub(super) const MINUTE: u64 = 60 * SECOND;
-
 /// How long a problem must last before its alert starts (`raise_ms`), and how long it must be gone
 /// before the alert ends (`clear_ms`).
 #[derive(Clone, Copy, Debug)]
@@ -59,11 +56,10 @@ const PROOF_EPOCHS: u64 = 2;
 const MISSED_WINDOW_EPOCHS: u64 = 2;
 /// The alert about missed duties becomes critical after this many epochs.
 const MISSED_CRITICAL_EPOCHS: u64 = 4;
-pub(super) const DAY: u64 = 24 * 60 * MINUTE;
 
 /// A longer gap between two views means that the computer has slept or its clock was changed. All
 /// delays then start over.
-const MAX_VIEW_GAP_MS: u64 = MINUTE;
+const MAX_VIEW_GAP_MS: u64 = MINUTE_MS;
 /// Maximum ended alerts that are kept.
 const MAX_PAST_ALERTS: usize = 200;
 
@@ -402,7 +398,7 @@ impl AlertEngine {
                 (network.slot_ms, network.slot_ms.saturating_mul(network.slots_per_epoch))
             }
             // Until a beacon node has reported the network, assume mainnet's timing.
-            None => (12 * SECOND, 384 * SECOND),
+            None => (12 * SECOND_MS, 384 * SECOND_MS),
         };
         let clock_error_ms = computer::clock_error_ms(&view.checks);
         // If this node's clock is off by a slot or more, it looks for the results of duties at a

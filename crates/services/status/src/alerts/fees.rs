@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::typed::checksum_address;
-use hearth_types::{ClusterId, ExecutionAddress, Slot};
+use hearth_types::{ClusterId, DAY_MS, ExecutionAddress, Slot};
 
-use super::engine::{AT_ONCE, AlertEngine, AlertVerdict, Cause, DAY, Finding};
+use super::engine::{AT_ONCE, AlertEngine, AlertVerdict, Cause, Finding};
 use super::track::Track;
 
 /// Something that a cluster or committee found out about one of its proposals.
@@ -94,7 +94,7 @@ impl<T: Clone + Default> Evidence<T> {
     }
 
     fn verdict(&self, now_ms: u64, track: Option<&Track>) -> AlertVerdict {
-        let is_recent = |at_ms: u64| now_ms.saturating_sub(at_ms) < DAY;
+        let is_recent = |at_ms: u64| now_ms.saturating_sub(at_ms) < DAY_MS;
         let has_recent_alert =
             track.and_then(Track::alert).is_some_and(|alert| is_recent(alert.since_ms));
         match self {

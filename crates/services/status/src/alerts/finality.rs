@@ -7,10 +7,11 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::view::NodeView;
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
-use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AlertVerdict, Cause, Delays, Finding};
 
-const NO_FINALITY: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 0 };
+const NO_FINALITY: Delays = Delays { raise_ms: 2 * MINUTE_MS, clear_ms: 0 };
 
 /// Returns one finding that covers all clusters. It's suppressed if no beacon node works, because
 /// the last report on finality is then out of date.
@@ -62,7 +63,7 @@ mod tests {
         for (from, lacks_finality) in [(0, false), (5, true), (10, false)] {
             view.node.lacks_finality = lacks_finality;
             for minute in from..from + 5 {
-                engine.update(minute * MINUTE, &view);
+                engine.update(minute * MINUTE_MS, &view);
             }
             let alerts = engine.current();
             assert_eq!(

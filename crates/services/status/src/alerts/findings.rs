@@ -9,10 +9,11 @@ use hearth_api::feature::Feature;
 use hearth_api::view::{
     ClusterStage, ClusterView, ExitingValidators, FailedCluster, OperatorStatus,
 };
+use hearth_types::{DAY_MS, MINUTE_MS};
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 
-const CHANNEL_FAILS: Delays = Delays { raise_ms: MINUTE, clear_ms: 0 };
+const CHANNEL_FAILS: Delays = Delays { raise_ms: MINUTE_MS, clear_ms: 0 };
 /// How many duties in a row must show a different chain before the alert starts. One isn't enough:
 /// a beacon node that has missed a single block briefly follows another chain at the start of an
 /// epoch.
@@ -126,7 +127,7 @@ pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
 
     let authors = cluster.seats.iter().filter(|seat| announced_by.contains(&seat.number));
     let announced_by = authors.map(OperatorStatus::called).collect();
-    let days = u32::try_from(until_ms.saturating_sub(now_ms) / DAY).unwrap_or(u32::MAX);
+    let days = u32::try_from(until_ms.saturating_sub(now_ms) / DAY_MS).unwrap_or(u32::MAX);
     Finding {
         cause: Cause::Leaving(cluster.id),
         cluster: Some(cluster.id),

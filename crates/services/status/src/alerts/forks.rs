@@ -15,12 +15,13 @@ use hearth_api::beacons::BeaconView;
 use hearth_api::forks::{self, built_in_gloas_ms};
 use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_text::{listed, text};
+use hearth_types::MINUTE_MS;
 
-use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AlertVerdict, Cause, Delays, Finding};
 use super::upgrades::urgency;
 
 /// A report can change once a minute, and an operator's restart interrupts it.
-const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 5 * MINUTE };
+const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 5 * MINUTE_MS };
 
 /// Someone's claim that a fork is scheduled to start at `from_ms`.
 struct Claim<'a> {

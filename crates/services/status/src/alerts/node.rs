@@ -4,15 +4,16 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::incidents::{NodeIncidents, UnexpectedExit};
 use hearth_api::view::{NodeState, NodeView, StartStep};
+use hearth_types::MINUTE_MS;
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 
 /// How long the alert about a past incident is shown.
-const SHOWN_MS: u64 = 60 * MINUTE;
+const SHOWN_MS: u64 = 60 * MINUTE_MS;
 /// This many unexpected exits within an hour count as a crash loop.
 pub(super) const KEEPS_EXITING: u32 = 3;
 /// Generous, because decrypting the key shares of hundreds of validators takes several minutes.
-const SLOW_START: Delays = Delays { raise_ms: 15 * MINUTE, clear_ms: 0 };
+const SLOW_START: Delays = Delays { raise_ms: 15 * MINUTE_MS, clear_ms: 0 };
 
 /// Identifies an incident. `Exited` holds the time of the exit, so that each exit gets its own
 /// alert.
@@ -130,11 +131,10 @@ mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
     use hearth_api::incidents::{Downtime, UnavailableFeature};
     use hearth_api::view::FailedCluster;
+    use hearth_types::HOUR_MS;
 
     use super::*;
     use crate::alerts::AlertEngine;
-
-    const HOUR: u64 = 60 * MINUTE;
 
     fn exit(at_ms: u64, times: u32) -> Option<UnexpectedExit> {
         Some(UnexpectedExit { at_ms, at: "14:03".into(), times, reason: None, told: false })
@@ -159,54 +159,59 @@ mod tests {
         let unreadable = Some("channels.sealed cannot be opened".to_owned());
         let taken = Some("another program already answers at hearth.sock".to_owned());
         for (name, incidents, now_ms, expected) in [
-            ("none", none(), 9 * HOUR, vec![]),
-            ("an exit", NodeIncidents { exit: exit(HOUR, 2), ..none() }, HOUR, vec!["node_exited"]),
+            ("none", none(), 9 * HOUR_MS, vec![]),
+            (
+                "an exit",
+                NodeIncidents { exit: exit(HOUR_MS, 2), ..none() },
+                HOUR_MS,
+                vec!["node_exited"],
+            ),
             (
                 "an exit an hour ago",
-                NodeIncidents { exit: exit(HOUR, 2), ..none() },
-                2 * HOUR,
+                NodeIncidents { exit: exit(HOUR_MS, 2), ..none() },
+                2 * HOUR_MS,
                 vec![],
             ),
             (
                 "a third",
-                NodeIncidents { exit: exit(HOUR, 3), ..none() },
-                HOUR,
+                NodeIncidents { exit: exit(HOUR_MS, 3), ..none() },
+                HOUR_MS,
                 vec!["node_keeps_exiting"],
             ),
             (
                 "a night asleep",
-                NodeIncidents { absence: absence(0, 9 * HOUR), ..none() },
-                9 * HOUR,
+                NodeIncidents { absence: absence(0, 9 * HOUR_MS), ..none() },
+                9 * HOUR_MS,
                 vec![],
             ),
             (
                 "a power cut in the evening",
-                NodeIncidents { exit: exit(0, 1), absence: absence(0, 9 * HOUR), ..none() },
-                9 * HOUR,
+                NodeIncidents { exit: exit(0, 1), absence: absence(0, 9 * HOUR_MS), ..none() },
+                9 * HOUR_MS,
                 vec![],
             ),
             (
                 "channels of another computer",
                 NodeIncidents { channels_unreadable: unreadable, ..none() },
-                HOUR,
+                HOUR_MS,
                 vec!["alerts_not_sent"],
             ),
             (
                 "a socket that another program has",
                 NodeIncidents { socket_failed: taken, ..none() },
-                HOUR,
+                HOUR_MS,
                 vec!["local_socket_failed"],
             ),
             (
                 "a metrics port that another program has",
                 NodeIncidents { unavailable: vec![UnavailableFeature::default()], ..none() },
-                HOUR,
+                HOUR_MS,
                 vec!["feature_unavailable"],
             ),
             (
                 "a signer that cannot start",
                 NodeIncidents { signer_in_node: Some("no such file".into()), ..none() },
-                HOUR,
+                HOUR_MS,
                 vec!["signer_in_node"],
             ),
             (
@@ -215,7 +220,7 @@ mod tests {
                     restarted_tasks: vec!["the watch".into(), "the search".into()],
                     ..none()
                 },
-                HOUR,
+                HOUR_MS,
                 vec!["task_restarted"],
             ),
         ] {
@@ -232,7 +237,7 @@ mod tests {
         let mut view = view(NodeIncidents::default());
         for (undone, expected) in [(None, 0), (Some("0.2.0"), 1), (None, 0)] {
             view.node.updates.undone = undone.map(str::to_owned);
-            assert_eq!(findings(HOUR, &view).count(), expected, "{undone:?}");
+            assert_eq!(findings(HOUR_MS, &view).count(), expected, "{undone:?}");
         }
     }
 
@@ -245,7 +250,7 @@ mod tests {
             let mut engine = AlertEngine::default();
             let mut view = NodeView { beacons, ..NodeView::default() };
             for minute in 0..60 {
-                engine.update(minute * MINUTE, &view);
+                engine.update(minute * MINUTE_MS, &view);
                 let codes: Vec<_> =
                     engine.current().iter().map(|alert| alert.kind.code()).collect();
                 let is_raised = minute >= if state == BeaconState::Ready { 15 } else { 2 };
@@ -253,7 +258,7 @@ mod tests {
             }
             view.beacons = Vec::new();
             view.node.state = NodeState::Running;
-            engine.update(60 * MINUTE, &view);
+            engine.update(60 * MINUTE_MS, &view);
             assert!(engine.current().iter().all(|alert| alert.kind.code() != "slow_start"));
         }
     }
@@ -269,7 +274,7 @@ mod tests {
             } else {
                 StartStep::KeyShares
             });
-            engine.update(minute * MINUTE, &view);
+            engine.update(minute * MINUTE_MS, &view);
             assert_eq!(engine.current(), [], "minute {minute}");
         }
     }
@@ -279,14 +284,14 @@ mod tests {
         let mut view = NodeView::default();
         view.node.incidents = NodeIncidents {
             exit: exit(0, 1),
-            absence: absence(0, HOUR),
+            absence: absence(0, HOUR_MS),
             ..NodeIncidents::default()
         };
         let found = |view: &NodeView| {
-            findings(HOUR, view).map(|finding| finding.kind.code()).collect::<Vec<_>>()
+            findings(HOUR_MS, view).map(|finding| finding.kind.code()).collect::<Vec<_>>()
         };
         assert_eq!(found(&view), Vec::<String>::new());
-        view.node.incidents.exit = exit(HOUR, 3);
+        view.node.incidents.exit = exit(HOUR_MS, 3);
         assert_eq!(found(&view), ["node_keeps_exiting"]);
     }
 
@@ -298,7 +303,7 @@ mod tests {
             engine.update(now_ms, &view(NodeIncidents { exit, ..NodeIncidents::default() }));
             engine.current().into_iter().find(|alert| alert.kind.is_event()).unwrap().key()
         };
-        assert_eq!(key(HOUR, "14:03", 3), key(HOUR + 1, "14:05", 4));
-        assert_ne!(key(HOUR, "14:03", 1), key(HOUR + 1, "14:05", 2));
+        assert_eq!(key(HOUR_MS, "14:03", 3), key(HOUR_MS + 1, "14:05", 4));
+        assert_ne!(key(HOUR_MS, "14:03", 1), key(HOUR_MS + 1, "14:05", 2));
     }
 }

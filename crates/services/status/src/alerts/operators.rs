@@ -7,20 +7,20 @@ use std::collections::BTreeSet;
 use hearth_api::alerts::{Alert, AlertKind, Severity};
 use hearth_api::view::{ClusterView, ConnectionPath, OperatorState, OperatorStatus};
 use hearth_text::text;
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, MINUTE_MS};
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 use super::signatures::SILENCE_ALERT_MS;
 
-const OPERATOR_OFFLINE: Delays = Delays { raise_ms: 3 * MINUTE, clear_ms: MINUTE };
-const OPERATOR_NOT_SIGNING: Delays = Delays { raise_ms: 0, clear_ms: MINUTE };
+const OPERATOR_OFFLINE: Delays = Delays { raise_ms: 3 * MINUTE_MS, clear_ms: MINUTE_MS };
+const OPERATOR_NOT_SIGNING: Delays = Delays { raise_ms: 0, clear_ms: MINUTE_MS };
 /// Waits before it starts, because during a switch to new key shares the nodes restart one after
 /// another, and have different cluster locks in the meantime.
-const INCOMPATIBLE_DELAYS: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 0 };
-const PEER_SLOW: Delays = Delays { raise_ms: 10 * MINUTE, clear_ms: MINUTE };
-const RELAY_ONLY: Delays = Delays { raise_ms: 15 * MINUTE, clear_ms: 5 * MINUTE };
+const INCOMPATIBLE_DELAYS: Delays = Delays { raise_ms: 2 * MINUTE_MS, clear_ms: 0 };
+const PEER_SLOW: Delays = Delays { raise_ms: 10 * MINUTE_MS, clear_ms: MINUTE_MS };
+const RELAY_ONLY: Delays = Delays { raise_ms: 15 * MINUTE_MS, clear_ms: 5 * MINUTE_MS };
 /// How long the alert about an equivocation lasts.
-const EQUIVOCATED_MS: u64 = 24 * 60 * MINUTE;
+const EQUIVOCATED_MS: u64 = 24 * 60 * MINUTE_MS;
 /// A round-trip time above this starts the alert about a slow peer.
 const PEER_SLOW_MS: u32 = crate::operator_state::SLOW_MS;
 /// A round-trip time below this ends that alert.

@@ -8,16 +8,16 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::duty::Mark;
 use hearth_api::ssv_operator::OwnPart;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
-use hearth_types::DutyKind;
+use hearth_types::{DutyKind, MINUTE_MS};
 
 use super::AlertEngine;
-use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AlertVerdict, Cause, Delays, Finding};
 use super::findings::key_findings;
 use super::ssv::{SsvCause, ssv_finding};
 
 /// Long enough that a beacon node that fails for the same reason gets its alert first. Duties can
 /// continue for two epochs without the registry.
-const OUTAGE_DELAYS: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 2 * MINUTE };
+const OUTAGE_DELAYS: Delays = Delays { raise_ms: 5 * MINUTE_MS, clear_ms: 2 * MINUTE_MS };
 /// A wait is overdue after this many epochs. A planned wait takes less than two, and the next duty
 /// comes within one more.
 const OVERDUE_EPOCHS: u64 = 3;

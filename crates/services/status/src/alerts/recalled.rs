@@ -7,22 +7,22 @@
 
 use hearth_api::alerts::Alert;
 use hearth_api::view::{ClusterView, NodeState, NodeView};
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, MINUTE_MS};
 
 use super::AlertEngine;
 use super::definition::Recall;
-use super::engine::{Cause, Finding, MINUTE};
+use super::engine::{Cause, Finding};
 use super::ssv::SsvReports;
 use super::table::definition;
 use super::track::Track;
 
 /// How long a running node needs to connect and take its measurements.
-const SETTLING_MS: u64 = 2 * MINUTE;
+const SETTLING_MS: u64 = 2 * MINUTE_MS;
 /// Long enough for a single validator to have eight duties, and for requests to a beacon node to be
 /// repeated.
-const WITH_DUTIES_MS: u64 = 60 * MINUTE;
+const WITH_DUTIES_MS: u64 = 60 * MINUTE_MS;
 /// Long enough for a forecast of the free disk space, which needs six hours of samples.
-const WITH_FORECAST_MS: u64 = 7 * 60 * MINUTE;
+const WITH_FORECAST_MS: u64 = 7 * 60 * MINUTE_MS;
 
 impl AlertEngine {
     /// Adds the alerts that had not ended before this start. Must be called before

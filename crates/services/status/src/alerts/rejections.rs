@@ -1,17 +1,17 @@
 //! Alert about unknown computers that keep connecting.
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, MINUTE_MS};
 
 use super::AlertEngine;
-use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::engine::{AlertVerdict, Cause, Delays, Finding};
 
 /// This many rejected connections in a minute count as a flood. That's far more than a node that
 /// isn't in the cluster causes, which is a few a minute for each of its addresses. A port scan ends
 /// before the alert's delay is over.
 pub(super) const FLOOD_CONNECTIONS_PER_MINUTE: u32 = 300;
 /// The delay before the alert is short, because the first count already covers a minute.
-const CONNECTION_FLOOD: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 10 * MINUTE };
+const CONNECTION_FLOOD: Delays = Delays { raise_ms: 2 * MINUTE_MS, clear_ms: 10 * MINUTE_MS };
 
 /// Connections to one cluster that the node rejected within a minute.
 #[derive(Debug)]
@@ -77,11 +77,11 @@ mod tests {
             if restart == Some(minute) {
                 let alerts = engine.current();
                 engine = AlertEngine::default();
-                engine.recall(minute * MINUTE, alerts);
+                engine.recall(minute * MINUTE_MS, alerts);
             }
             let rejected = if minute % period < first { connections } else { 0 };
             engine.store_rejections(cluster_view().id, rejected, Some("192.168.1.7".into()));
-            for transition in engine.update(minute * MINUTE, &view) {
+            for transition in engine.update(minute * MINUTE_MS, &view) {
                 let (what, alert) = match transition {
                     Transition::Raised(alert) => ("raised", alert),
                     Transition::Changed(alert) => ("changed", alert),

@@ -9,12 +9,13 @@ use hearth_api::shared_stake::SharedObstacleKind::{
 };
 use hearth_api::view::ClusterView;
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
 use super::engine::AlertVerdict::{Bad, Good, Unknown};
-use super::engine::{AT_ONCE, Cause, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, Cause, Delays, Finding};
 
 /// Longer than a restart of the execution client.
-const UNREADABLE_DELAYS: Delays = Delays { raise_ms: 15 * MINUTE, clear_ms: 0 };
+const UNREADABLE_DELAYS: Delays = Delays { raise_ms: 15 * MINUTE_MS, clear_ms: 0 };
 
 /// Returns the findings about a cluster's Safe, or none if it has no shared stake.
 /// `beacons_are_down` suppresses the finding about an unreadable Safe, because that problem has its

@@ -13,9 +13,8 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
 use hearth_text::text;
-use hearth_types::{DutyKind, ShareIndex};
+use hearth_types::{DutyKind, MINUTE_MS, ShareIndex};
 
-use super::engine::MINUTE;
 use crate::operator_state::{Signatures, operator_state};
 
 /// An operator counts as absent after this many attestation duties in a row without its signature.
@@ -27,7 +26,7 @@ const MAX_UNSIGNED_DUTIES: u32 = 8;
 const MAX_OWN_UNSIGNED_DUTIES: u32 = 2;
 /// How long an operator must go without a signature before there is an alert. This leaves room for
 /// a restarted node, which may have to wait for two epochs.
-pub(super) const SILENCE_ALERT_MS: u64 = 15 * MINUTE;
+pub(super) const SILENCE_ALERT_MS: u64 = 15 * MINUTE_MS;
 
 /// Operators whose signatures are in the latest attestation duties of a cluster.
 #[derive(Debug, Default)]

@@ -9,14 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::ssv_operator::SsvOperatorView;
-use hearth_types::{ClusterId, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
+use hearth_types::{ClusterId, DAY_MS, MINUTE_MS, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
 
 use super::AlertEngine;
-use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 
 /// The delay for the alerts about unknown state. It gives a restarting execution client an hour to
 /// come back.
-const UNKNOWN_DELAYS: Delays = Delays { raise_ms: 60 * MINUTE, clear_ms: 0 };
+const UNKNOWN_DELAYS: Delays = Delays { raise_ms: 60 * MINUTE_MS, clear_ms: 0 };
 
 /// The state of the SSV accounts that the user follows. The default value has no accounts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -320,7 +320,7 @@ impl SsvCluster {
         let (owner, operators) = id();
         match balance {
             SsvBalance::LastsUntil(until_ms) => {
-                let days = until_ms.saturating_sub(now_ms) / DAY;
+                let days = until_ms.saturating_sub(now_ms) / DAY_MS;
                 let cause = SsvCause::BalanceLow(owner.clone(), operators.clone());
                 let severity =
                     if days < SSV_URGENT_DAYS { Severity::Critical } else { Severity::Warning };
@@ -371,11 +371,10 @@ pub(super) fn ssv_finding(cause: SsvCause, severity: Severity, kind: AlertKind) 
 mod tests {
     use hearth_api::view::{NodeState, NodeView};
     use hearth_testkit::cluster_view;
+    use hearth_types::HOUR_MS;
 
     use super::*;
     use crate::alerts::Transition;
-
-    const HOUR: u64 = 60 * MINUTE;
 
     fn cluster(balance: SsvBalance) -> SsvCluster {
         let owner = "0x5aAe".to_owned();
@@ -402,7 +401,8 @@ mod tests {
         let low = "ssv_balance_low".to_owned();
         let warning = Severity::Warning;
         let critical = Severity::Critical;
-        let until = |days: u64| status(vec![cluster(SsvBalance::LastsUntil(days * DAY + HOUR))]);
+        let until =
+            |days: u64| status(vec![cluster(SsvBalance::LastsUntil(days * DAY_MS + HOUR_MS))]);
         let mut engine = AlertEngine::default();
         let mut now_ms = 0;
         for (name, days, expected) in [
@@ -435,10 +435,10 @@ mod tests {
     #[test]
     fn balance_runs_out_also_while_the_execution_client_is_off() {
         let mut engine = AlertEngine::default();
-        engine.set_ssv_status(status(vec![cluster(SsvBalance::LastsUntil(40 * DAY))]));
+        engine.set_ssv_status(status(vec![cluster(SsvBalance::LastsUntil(40 * DAY_MS))]));
         engine.update(0, &NodeView::default());
         assert!(engine.current().is_empty());
-        engine.update(11 * DAY, &NodeView::default());
+        engine.update(11 * DAY_MS, &NodeView::default());
         let alert = &engine.current()[0];
         assert!(
             alert.title.contains("29 days") && alert.text.contains("12, 220, 221, 223"),
@@ -506,12 +506,12 @@ mod tests {
         view.node.ssv_operator =
             Some(SsvOperatorView { unusable: 2, ..SsvOperatorView::default() });
         assert_eq!(
-            changes(engine.update(MINUTE, &view)),
+            changes(engine.update(MINUTE_MS, &view)),
             [("raised", "ssv_left_out".into(), Severity::Warning)]
         );
         view.node.ssv_operator = Some(SsvOperatorView::default());
         assert_eq!(
-            changes(engine.update(HOUR, &view)),
+            changes(engine.update(HOUR_MS, &view)),
             [("resolved", "ssv_left_out".into(), Severity::Warning)]
         );
     }
@@ -536,10 +536,10 @@ mod tests {
 
         let mut restarted = AlertEngine::default();
         restarted.recall(0, engine.current());
-        assert!((0..120).all(|minute| restarted.update(minute * MINUTE, &view).is_empty()));
+        assert!((0..120).all(|minute| restarted.update(minute * MINUTE_MS, &view).is_empty()));
         restarted.set_ssv_copies(Vec::new());
         let ended = Vec::from_iter(
-            (120..130).flat_map(|minute| changes(restarted.update(minute * MINUTE, &view))),
+            (120..130).flat_map(|minute| changes(restarted.update(minute * MINUTE_MS, &view))),
         );
         assert_eq!(ended, [("resolved", "ssv_copied".into(), Severity::Critical)]);
     }
@@ -551,14 +551,14 @@ mod tests {
         view.node.state = NodeState::Running;
         let code = "ssv_copies_unknown".to_owned();
         engine.record_ssv_copies_error("the execution client did not answer".into());
-        assert!((0..60).all(|minute| engine.update(minute * MINUTE, &view).is_empty()));
+        assert!((0..60).all(|minute| engine.update(minute * MINUTE_MS, &view).is_empty()));
         assert_eq!(
-            changes(engine.update(HOUR, &view)),
+            changes(engine.update(HOUR_MS, &view)),
             [("raised", code.clone(), Severity::Warning)]
         );
         engine.set_ssv_copies(Vec::new());
         assert_eq!(
-            changes(engine.update(HOUR + 1, &view)),
+            changes(engine.update(HOUR_MS + 1, &view)),
             [("resolved", code, Severity::Warning)]
         );
     }
@@ -568,14 +568,15 @@ mod tests {
         let reason = Some("the execution client did not answer".to_owned());
         let unknown = SsvStatus {
             unknown: reason,
-            ..status(vec![cluster(SsvBalance::LastsUntil(90 * DAY))])
+            ..status(vec![cluster(SsvBalance::LastsUntil(90 * DAY_MS))])
         };
         let mut engine = AlertEngine::default();
         let mut view = NodeView::default();
         view.node.state = NodeState::Running;
         engine.set_ssv_status(unknown);
-        let raised: Vec<_> =
-            (0..=120).flat_map(|minute| changes(engine.update(minute * MINUTE, &view))).collect();
+        let raised: Vec<_> = (0..=120)
+            .flat_map(|minute| changes(engine.update(minute * MINUTE_MS, &view)))
+            .collect();
         assert_eq!(raised, [("raised", "ssv_unknown".into(), Severity::Warning)]);
     }
 

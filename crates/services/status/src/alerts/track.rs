@@ -9,9 +9,10 @@ use std::collections::VecDeque;
 use hearth_api::alerts::{Alert, Severity};
 use hearth_api::view::NodeView;
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
 use super::definition::CostOfWaiting;
-use super::engine::{AlertVerdict, Cause, Finding, MINUTE};
+use super::engine::{AlertVerdict, Cause, Finding};
 use super::finality::MissCost;
 use super::recalled::{is_too_early_to_tell, time_to_rediscover_ms};
 use super::ssv::SsvReports;
@@ -21,10 +22,10 @@ use super::why::describe_rule;
 use super::{Definition, definition};
 
 /// A problem is flapping if it has [`FLAPPING_TIMES`] alerts within this time.
-const FLAPPING_MS: u64 = 60 * MINUTE;
+const FLAPPING_MS: u64 = 60 * MINUTE_MS;
 const FLAPPING_TIMES: usize = 3;
 /// How long a flapping problem must be gone before its alert ends.
-const FLAPPING_CLEAR_MS: u64 = 30 * MINUTE;
+const FLAPPING_CLEAR_MS: u64 = 30 * MINUTE_MS;
 
 /// Change of an alert.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -5,17 +5,17 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::updates::{ReleaseView, UpdatesView};
 use hearth_api::view::{ClusterView, GloasView, NetworkView, OperatorStatus, ProvisionalFork};
 use hearth_text::{listed, text};
-use hearth_types::operators_needed;
+use hearth_types::{DAY_MS, MINUTE_MS, operators_needed};
 
-use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 
 /// An alert becomes critical this many days before the upgrade.
 pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
 /// An update check that is older than this no longer shows whether a suitable release exists.
-const MAX_UPDATE_CHECK_AGE_MS: u64 = 2 * DAY;
+const MAX_UPDATE_CHECK_AGE_MS: u64 = 2 * DAY_MS;
 /// A peer counts as needing whole blocks until its peerinfo arrives, which is requested again every
 /// minute. It also stops counting while it restarts.
-const LARGE_BLOCK_DELAYS: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 2 * MINUTE };
+const LARGE_BLOCK_DELAYS: Delays = Delays { raise_ms: 2 * MINUTE_MS, clear_ms: 2 * MINUTE_MS };
 
 /// Findings for the network upgrades that this version doesn't support. A provisional upgrade and an
 /// unknown one each get an alert, because the second stops all duties and mustn't hide behind the
@@ -47,7 +47,7 @@ fn new_rules_finding(
     updates: &UpdatesView,
 ) -> Finding {
     let from_ms = start_ms.unwrap_or(u64::MAX);
-    let days = from_ms.saturating_sub(now_ms) / DAY;
+    let days = from_ms.saturating_sub(now_ms) / DAY_MS;
 
     // Only a signed manifest says which forks a release supports.
     let is_signed = updates.signed_by.is_some();
@@ -75,7 +75,7 @@ fn new_rules_finding(
 /// however distant the upgrade is, because notification channels skip informational alerts by
 /// default, and an exit can take weeks.
 pub(super) const fn urgency(now_ms: u64, from_ms: u64) -> Severity {
-    if from_ms.saturating_sub(now_ms) < NEW_RULES_CRITICAL_DAYS * DAY {
+    if from_ms.saturating_sub(now_ms) < NEW_RULES_CRITICAL_DAYS * DAY_MS {
         Severity::Critical
     } else {
         Severity::Warning

@@ -2,9 +2,10 @@
 
 use hearth_api::alerts::AlertKind;
 use hearth_text::text;
+use hearth_types::SECOND_MS;
 
 use super::definition::{End, Rule};
-use super::engine::{Delays, SECOND};
+use super::engine::Delays;
 use super::table::definition;
 
 /// Builds the text that tells the user when an alert of this kind starts, ends and becomes
@@ -26,7 +27,7 @@ pub(super) fn describe_rule(kind: &AlertKind, delays: Delays) -> String {
 }
 
 fn format_duration(ms: u64) -> String {
-    match ms / SECOND {
+    match ms / SECOND_MS {
         seconds if seconds % 60 == 0 => text!("time.wholeMinutes", n = seconds / 60),
         seconds => text!("time.seconds", n = seconds),
     }
@@ -34,14 +35,16 @@ fn format_duration(ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::engine::{AT_ONCE, MINUTE};
+    use hearth_types::MINUTE_MS;
+
+    use super::super::engine::AT_ONCE;
     use super::*;
 
     #[test]
     fn rules_have_the_delays_of_the_alert() {
         let offline =
             AlertKind::OperatorOffline { seat: 2, name: "Maya".into(), here: 3, needed: 3 };
-        let delays = Delays { raise_ms: 3 * MINUTE, clear_ms: MINUTE };
+        let delays = Delays { raise_ms: 3 * MINUTE_MS, clear_ms: MINUTE_MS };
         assert!(describe_rule(&offline, delays).starts_with(
             "Starts when an operator is offline for 3 minutes. Ends once the condition has been clear for 1 minute. Critical"
         ));
@@ -50,7 +53,7 @@ mod tests {
             describe_rule(&disk, AT_ONCE).starts_with("Starts as soon as the disk has less than ")
         );
         let battery = AlertKind::OnBattery { minutes_left: None };
-        let delays = Delays { raise_ms: 30 * SECOND, clear_ms: 0 };
+        let delays = Delays { raise_ms: 30 * SECOND_MS, clear_ms: 0 };
         assert!(describe_rule(&battery, delays).starts_with(
             "Starts when the computer is on battery power for 30 seconds. Ends as soon as the condition clears."
         ));

@@ -1,5 +1,5 @@
 use hearth_testkit::chain_spec;
-use hearth_types::{ForkName, Preset};
+use hearth_types::{ACTIVATION_BALANCE_GWEI, ForkName, GWEI_PER_ETH, Preset};
 use proptest::prelude::*;
 
 use super::*;
@@ -14,7 +14,7 @@ fn rates(validators: u64) -> RewardRates {
 fn account(balance: u64) -> Account {
     Account {
         balance: Gwei::new(balance),
-        effective: Gwei::new(STAKE),
+        effective: Gwei::new(ACTIVATION_BALANCE_GWEI),
         credentials: 1,
         earns: true,
         slashed: false,
@@ -39,7 +39,7 @@ fn miss_costs_the_reward_and_the_penalty() {
         ("Gnosis", spec.with_preset(gnosis), 1_125_000, 32, 6_157, 18_421_875),
     ] {
         let MissCost { attestation: found, block: found_block, .. } =
-            RewardRates::new(&spec, validators).miss_cost(Gwei::new(ether * ETHER));
+            RewardRates::new(&spec, validators).miss_cost(Gwei::new(ether * GWEI_PER_ETH));
         assert_eq!((found.get(), found_block.get()), (attestation, block), "{name}");
     }
 }
@@ -54,18 +54,48 @@ fn small_changes_are_earnings_and_others_need_the_blocks() {
         ("sync committee", OTHER, account(OTHER + 700_000), 1, Some(700_000)),
         ("as much without a place in it", OTHER, account(OTHER + 700_000), 0, None),
         ("block", OTHER, account(OTHER + 47_000_000), 0, None),
-        ("withdrawal", STAKE + 16_000_000, account(STAKE + 9_099), 0, None),
-        ("possible withdrawal of the last reward", STAKE + 9_099, account(STAKE + 9_099), 0, None),
+        (
+            "withdrawal",
+            ACTIVATION_BALANCE_GWEI + 16_000_000,
+            account(ACTIVATION_BALANCE_GWEI + 9_099),
+            0,
+            None,
+        ),
+        (
+            "possible withdrawal of the last reward",
+            ACTIVATION_BALANCE_GWEI + 9_099,
+            account(ACTIVATION_BALANCE_GWEI + 9_099),
+            0,
+            None,
+        ),
         (
             "the same with compounding rewards",
-            STAKE + 9_099,
-            compounding(STAKE + 18_198),
+            ACTIVATION_BALANCE_GWEI + 9_099,
+            compounding(ACTIVATION_BALANCE_GWEI + 18_198),
             0,
             Some(9_099),
         ),
-        ("below the stake", STAKE - 90_000, account(STAKE - 80_901), 0, Some(9_099)),
-        ("before the activation", STAKE, Account { earns: false, ..account(STAKE) }, 0, Some(0)),
-        ("deposit", STAKE, Account { earns: false, ..account(2 * STAKE) }, 0, None),
+        (
+            "below the stake",
+            ACTIVATION_BALANCE_GWEI - 90_000,
+            account(ACTIVATION_BALANCE_GWEI - 80_901),
+            0,
+            Some(9_099),
+        ),
+        (
+            "before the activation",
+            ACTIVATION_BALANCE_GWEI,
+            Account { earns: false, ..account(ACTIVATION_BALANCE_GWEI) },
+            0,
+            Some(0),
+        ),
+        (
+            "deposit",
+            ACTIVATION_BALANCE_GWEI,
+            Account { earns: false, ..account(2 * ACTIVATION_BALANCE_GWEI) },
+            0,
+            None,
+        ),
     ] {
         let settled = rates.settle(Gwei::new(before), &after, epoch(Some(places)), None);
         assert_eq!(settled.map(|it| it.earned), expected, "{name}");
@@ -86,47 +116,53 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
     for (name, before, after, (withdrawn, proposed), expected) in [
         (
             "withdrawal",
-            STAKE + 16_000_000,
-            account(STAKE + 9_099),
+            ACTIVATION_BALANCE_GWEI + 16_000_000,
+            account(ACTIVATION_BALANCE_GWEI + 9_099),
             (16_000_000, false),
             (9_099, 16_000_000, 0),
         ),
         ("block", OTHER, account(OTHER + 47_000_000), (0, true), (47_000_000, 0, 0)),
         (
             "block and withdrawal",
-            STAKE + 16_000_000,
-            account(STAKE + 9_099),
+            ACTIVATION_BALANCE_GWEI + 16_000_000,
+            account(ACTIVATION_BALANCE_GWEI + 9_099),
             (63_000_000, true),
             (47_009_099, 63_000_000, 0),
         ),
         ("exit", OTHER, exited(0), (OTHER, false), (0, OTHER, 0)),
         ("last reward", OTHER, exited(OTHER + 3_600_000), (0, false), (3_600_000, 0, 0)),
-        ("deposit before the activation", ETHER, exited(STAKE), (0, false), (0, 0, 31 * ETHER)),
+        (
+            "deposit before the activation",
+            GWEI_PER_ETH,
+            exited(ACTIVATION_BALANCE_GWEI),
+            (0, false),
+            (0, 0, 31 * GWEI_PER_ETH),
+        ),
         (
             "deposit later",
             OTHER,
-            compounding(OTHER + ETHER + 9_000),
+            compounding(OTHER + GWEI_PER_ETH + 9_000),
             (0, false),
-            (9_099, 0, ETHER - 99),
+            (9_099, 0, GWEI_PER_ETH - 99),
         ),
         (
             "deposit and block",
             OTHER,
-            compounding(OTHER + ETHER),
+            compounding(OTHER + GWEI_PER_ETH),
             (0, true),
             (47_399_724, 0, 952_600_276),
         ),
         (
             "rewards begin to compound",
-            STAKE + 16_000_000,
-            compounding(STAKE + 9_099),
+            ACTIVATION_BALANCE_GWEI + 16_000_000,
+            compounding(ACTIVATION_BALANCE_GWEI + 9_099),
             (0, false),
             (9_099, 16_000_000, 0),
         ),
         (
             "withdrawal in a block that the node lacks",
-            STAKE + 16_000_000,
-            account(STAKE + 9_099),
+            ACTIVATION_BALANCE_GWEI + 16_000_000,
+            account(ACTIVATION_BALANCE_GWEI + 9_099),
             (0, false),
             (9_099, 16_000_000, 0),
         ),
@@ -138,7 +174,7 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
             (0, false),
             (-9_000_000, 0, 0),
         ),
-        ("consolidation", OTHER, exited(5_000_000), (0, false), (0, STAKE, 0)),
+        ("consolidation", OTHER, exited(5_000_000), (0, false), (0, ACTIVATION_BALANCE_GWEI, 0)),
     ] {
         let blocks = InBlocks { withdrawn: Gwei::new(withdrawn), proposed };
         let settled =
@@ -151,10 +187,10 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
 
 #[test]
 fn rewards_of_a_long_outage_cannot_hide_a_withdrawal() {
-    let before = 1_000 * ETHER;
+    let before = 1_000 * GWEI_PER_ETH;
     let ten_days = Interval { epochs: 2_250, sync_places: Some(0) };
     let rewards = 640_000_000;
-    for balance in [before + rewards - ETHER, before + rewards - ETHER / 10] {
+    for balance in [before + rewards - GWEI_PER_ETH, before + rewards - GWEI_PER_ETH / 10] {
         let after = Account { credentials: 2, effective: Gwei::new(before), ..account(balance) };
         assert_eq!(rates(1_125_000).settle(Gwei::new(before), &after, ten_days, None), None);
     }
@@ -202,16 +238,16 @@ proptest! {
     ) {
         let rates = rates(validators);
         let interval = epoch(Some(u64::from(in_committee)));
-        let base = rates.base_reward(Gwei::new(STAKE));
-        let mut balance = STAKE - 20_000_000 + start;
+        let base = rates.base_reward(Gwei::new(ACTIVATION_BALANCE_GWEI));
+        let mut balance = ACTIVATION_BALANCE_GWEI - 20_000_000 + start;
         for (number, ValidatorEvents { attests, proposes, swept, rewards_first }) in epochs.into_iter().enumerate() {
             let before = balance;
             let in_blocks = if in_committee { rates.sync_message * 32 } else { 0 }
                 + if proposes { rates.block } else { 0 };
             balance += if rewards_first { in_blocks } else { 0 };
-            let withdrawn = if swept { balance.saturating_sub(STAKE) } else { 0 };
+            let withdrawn = if swept { balance.saturating_sub(ACTIVATION_BALANCE_GWEI) } else { 0 };
             balance = balance - withdrawn + if rewards_first { 0 } else { in_blocks };
-            let deposited = if number == deposit_in { ETHER } else { 0 };
+            let deposited = if number == deposit_in { GWEI_PER_ETH } else { 0 };
             let penalty = if attests { 0 } else { weighted(base, PENALTY_WEIGHT) };
             let reward = if attests { weighted(base, ATTESTATION_WEIGHT) } else { 0 };
             balance = balance + reward - penalty + deposited;

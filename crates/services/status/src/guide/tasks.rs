@@ -22,11 +22,12 @@ use hearth_api::view::{
     ClusterStage, ClusterView, NodeState, NodeView, OperatorState, OperatorStatus, TEXT_BYTES,
 };
 use hearth_text::{capitalized, listed, text};
+use hearth_types::MINUTE_MS;
 
 use super::activation::{Activation, activation};
 use super::shared_stake::MemberTurn;
 use super::steps::{current_step, is_on_the_way};
-use super::{DoubtfulSettings, GuideInputs, MINUTE_MS, format_duration};
+use super::{DoubtfulSettings, GuideInputs, format_duration};
 use crate::affected::undisturbed_pause;
 
 /// Returns all tasks, sorted by rank. Tasks of equal rank stay in the order in which they are added

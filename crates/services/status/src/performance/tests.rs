@@ -1,3 +1,5 @@
+use hearth_types::GWEI_PER_ETH;
+
 use super::*;
 
 /// Attestations of one validator in 30 days.
@@ -31,7 +33,7 @@ fn value(reply: &PerformanceReply, position: usize) -> &str {
 
 /// Sums for validators with 32 ether that received this reward in each of their epochs.
 fn rewarded(paid: AttestationReward, epochs: i64, is_ours: bool) -> VoteSums {
-    let one = vote_rewards(&paid, &IDEAL, Gwei::new(32 * ETHER), is_ours).unwrap();
+    let one = vote_rewards(&paid, &IDEAL, Gwei::new(32 * GWEI_PER_ETH), is_ours).unwrap();
     (0..epochs).fold(VoteSums::default(), |sum, _| sum + one)
 }
 
@@ -141,7 +143,7 @@ fn votes_of_the_others_count_as_saved() {
 
 #[test]
 fn impossible_rewards_are_dropped() {
-    let stake = Gwei::new(32 * ETHER);
+    let stake = Gwei::new(32 * GWEI_PER_ETH);
     let with = |change: fn(&mut AttestationReward)| {
         let mut reward = IDEAL;
         change(&mut reward);

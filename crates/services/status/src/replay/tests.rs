@@ -4,7 +4,7 @@ use hearth_api::duty::{DUTY_UNKNOWN, DutyOutcome, DutyStage, OnChain, Trace};
 use hearth_api::earnings::{EarningsView, MissCost};
 use hearth_api::view::OperatorStatus;
 use hearth_testkit::cluster_view;
-use hearth_types::{ClusterId, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DAY_MS, Slot, ValidatorIndex};
 use proptest::prelude::*;
 
 use super::*;
@@ -12,7 +12,6 @@ use super::*;
 /// Duties of a validator in 30 days.
 const MONTH: u64 = 6_750;
 const SLOT_MS: u64 = 12_000;
-const DAY_MS: u64 = 86_400_000;
 
 /// Sam with Maya, Priya and Tomás. Three must sign, and a missed attestation costs 15,839 Gwei.
 fn cluster() -> ClusterView {

@@ -4,12 +4,13 @@
 use hearth_api::runbook::{RunbookStep, StepPlace};
 use hearth_api::view::OperatorStatus;
 use hearth_text::text;
+use hearth_types::MINUTE_MS;
 
 use super::{Situation, copy, open, step};
 
 /// How long it takes before a node reports an operator that it can't reach: three minutes to
 /// notice, and one more until the report is sent.
-const REPORT_DELAY_MS: u64 = 4 * 60_000;
+const REPORT_DELAY_MS: u64 = 4 * MINUTE_MS;
 
 impl Situation<'_> {
     pub(super) fn operator_offline(&self, number: u8, name: &str) -> Vec<RunbookStep> {

@@ -7,6 +7,7 @@ use hearth_api::alerts::MAX_STEPS;
 use hearth_api::beacons::BeaconView;
 use hearth_api::disclosure::NodeCondition;
 use hearth_testkit::cluster_view;
+use hearth_types::MINUTE_MS;
 use proptest::prelude::*;
 
 use super::examples::examples;
@@ -156,7 +157,6 @@ fn steps_tick_themselves_as_far_as_the_node_sees_them() {
 
 #[test]
 fn reports_of_the_operators_show_whether_one_is_absent_and_who_reaches_it() {
-    const MINUTE: u64 = 60_000;
     let yes = Some(true);
     let no = Some(false);
     let unseen = None;
@@ -164,13 +164,13 @@ fn reports_of_the_operators_show_whether_one_is_absent_and_who_reaches_it() {
     let absence = |from: u64, until: u64| OperatorAbsence {
         operator: 2,
         reason: AbsenceReason::Announced,
-        from_ms: from * MINUTE,
-        until_ms: until * MINUTE,
+        from_ms: from * MINUTE_MS,
+        until_ms: until * MINUTE_MS,
         agreed: true,
     };
     let report = |minute: u64, unseen: &[u8]| NodeCondition {
         newest_fork_ms: None,
-        at_ms: minute * MINUTE,
+        at_ms: minute * MINUTE_MS,
         facts: Vec::new(),
         unseen: Some(unseen.to_vec()),
         backup_tested: None,
@@ -198,10 +198,10 @@ fn reports_of_the_operators_show_whether_one_is_absent_and_who_reaches_it() {
         ("too early", None, Some(report(13, &[])), asks(), "Ask the other operators"),
     ] {
         let mut view = view(BeaconState::Ready, &fine(), &[2]);
-        view.at_ms = 15 * MINUTE;
+        view.at_ms = 15 * MINUTE_MS;
         let cluster = &mut view.clusters[0];
         cluster.absences.current = Vec::from_iter(absence);
-        cluster.seats[1].last_seen_ms = Some(10 * MINUTE);
+        cluster.seats[1].last_seen_ms = Some(10 * MINUTE_MS);
         cluster.seats[2].condition = priya;
         let steps = runbook(&kind, &situation(&view));
         assert_eq!(done(&steps), expected, "{name}");

@@ -1,10 +1,12 @@
 //! Alerts about this computer and its channels.
 
+use hearth_types::MINUTE_MS;
+
 use super::*;
 
 #[test]
 fn computer_that_sleeps_every_night_has_one_alert() {
-    let hour = 60 * MINUTE / SLOT_MS;
+    let hour = 60 * MINUTE_MS / SLOT_MS;
     let mut owner = Owner::with_validators(1);
     for day in 0..5 {
         let from = day * DAY;
@@ -58,7 +60,7 @@ fn clock_that_jumped_ahead_is_not_reported_as_sleep() {
 
 #[test]
 fn alert_after_a_start_names_the_hours_without_a_node() {
-    let start = 6 * 60 * MINUTE / SLOT_MS;
+    let start = 6 * 60 * MINUTE_MS / SLOT_MS;
     let mut owner = Owner::with_validators(1);
     owner.engine.record_absence(Absence { until_ms: start * SLOT_MS, ..Absence::default() });
     (start..start + 10).for_each(|slot| owner.pass_slot(slot, false));

@@ -1,5 +1,7 @@
 //! When an alert of any kind begins, repeats and ends.
 
+use hearth_types::MINUTE_MS;
+
 use super::*;
 
 #[test]
@@ -64,7 +66,7 @@ fn severity_that_keeps_changing_is_reported_three_times() {
     for minute in 0..400 {
         let free_mib = if minute < 360 && minute % 2 == 1 { 199 } else { 201 };
         view.checks = vec![check(Measured::Disk { free_mib: Some(free_mib), full_in_days: None })];
-        for transition in engine.update(minute * MINUTE, &view) {
+        for transition in engine.update(minute * MINUTE_MS, &view) {
             if let Transition::Changed(alert) = transition {
                 rises += u32::from(alert.severity == Severity::Critical);
             }
@@ -78,7 +80,7 @@ fn alert_is_not_delayed_by_a_clock_that_is_set_back() {
     let mut owner = Owner::with_validators(1);
     owner.view.beacons[0].state = BeaconState::Silent;
     (DAY..DAY + 3).chain(0..20).for_each(|slot| owner.pass(slot));
-    assert_eq!(owner.told, [("raised", "no_beacon_node".into(), 2 * MINUTE / SLOT_MS)]);
+    assert_eq!(owner.told, [("raised", "no_beacon_node".into(), 2 * MINUTE_MS / SLOT_MS)]);
 }
 
 #[test]
@@ -95,8 +97,8 @@ fn wrong_clock_explains_only_the_refusals_of_beacon_nodes_and_not_for_long() {
     ] {
         let mut owner = Owner::with_validators(1);
         owner.view.beacons.resize(states.len(), owner.view.beacons[0].clone());
-        for slot in 0..90 * MINUTE / SLOT_MS {
-            let minute = slot * SLOT_MS / MINUTE;
+        for slot in 0..90 * MINUTE_MS / SLOT_MS {
+            let minute = slot * SLOT_MS / MINUTE_MS;
             owner.view.checks = vec![clock(if minute < 45 { offset_ms } else { 0 })];
             for (number, beacon) in owner.view.beacons.iter_mut().enumerate() {
                 beacon.url = format!("http://beacon-{number}");
@@ -125,6 +127,6 @@ fn refusals_from_a_wrong_clock_explain_what_the_node_cannot_see() {
     owner.view.checks = vec![clock(-120_000)];
     owner.view.beacons[0].state = BeaconState::Refusing;
     owner.view.node.lacks_finality = true;
-    (0..60 * MINUTE / SLOT_MS).for_each(|slot| owner.pass(slot));
+    (0..60 * MINUTE_MS / SLOT_MS).for_each(|slot| owner.pass(slot));
     assert_eq!(Vec::from_iter(owner.told.iter().map(|(_, code, _)| code.as_str())), ["clock_off"]);
 }

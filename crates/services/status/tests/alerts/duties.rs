@@ -1,5 +1,7 @@
 //! Alerts about missed duties.
 
+use hearth_types::MINUTE_MS;
+
 use super::*;
 
 #[test]
@@ -23,8 +25,8 @@ fn scattered_misses_raise_no_alert() {
 fn outage_has_one_alert_whatever_its_cause() {
     // The calm before and after the outage is longer than the hour in which alerts count as
     // flapping.
-    let first = 80 * MINUTE / SLOT_MS;
-    let last = first + 30 * MINUTE / SLOT_MS;
+    let first = 80 * MINUTE_MS / SLOT_MS;
+    let last = first + 30 * MINUTE_MS / SLOT_MS;
     let cases: [(&str, &str, Disturbance); 5] = [
         ("two operators go offline", "not_signing", |view, out| set_offline(view, &[1, 2], out)),
         ("our connection breaks", "not_signing", |view, out| set_offline(view, &[1, 2, 3], out)),
@@ -39,7 +41,7 @@ fn outage_has_one_alert_whatever_its_cause() {
     for validators in [1, 100] {
         for (name, code, disturb) in cases {
             let mut owner = Owner::with_validators(validators);
-            for slot in 0..last + 130 * MINUTE / SLOT_MS {
+            for slot in 0..last + 130 * MINUTE_MS / SLOT_MS {
                 let out = (first..last).contains(&slot);
                 disturb(&mut owner.view, out);
                 owner.pass_slot(slot, out || one_of_a_hundred(slot));

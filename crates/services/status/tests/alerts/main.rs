@@ -42,14 +42,13 @@ use hearth_api::view::{
 };
 use hearth_status::{Absence, AlertEngine, Machine, Miss, Transition, check, checks, judge};
 use hearth_testkit::cluster_view;
-use hearth_types::{ClusterId, DutyKind, ShareIndex, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, MINUTE_MS, ShareIndex, Slot, ValidatorIndex};
 
 const CLUSTER: ClusterId = ClusterId::new([7; 32]);
 const SLOT_MS: u64 = 12_000;
 const SLOTS_PER_EPOCH: u64 = 32;
-const MINUTE: u64 = 60_000;
 /// Slots of a day.
-const DAY: u64 = 24 * 60 * MINUTE / SLOT_MS;
+const DAY: u64 = 24 * 60 * MINUTE_MS / SLOT_MS;
 
 fn set_offline(view: &mut NodeView, seats: &[usize], out: bool) {
     for seat in seats {

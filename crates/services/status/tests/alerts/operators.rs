@@ -1,5 +1,7 @@
 //! Alerts about operators who are offline or do not sign.
 
+use hearth_types::MINUTE_MS;
+
 use super::*;
 
 #[test]
@@ -13,14 +15,14 @@ fn alert_about_an_offline_operator_depends_on_the_spares() {
             owner.pass_slot(slot, false);
         }
         let [("raised", code, at)] = &owner.told[..] else { panic!("{:?}", owner.told) };
-        assert_eq!((code.as_str(), *at), ("operator_dark", 3 * MINUTE / SLOT_MS));
+        assert_eq!((code.as_str(), *at), ("operator_dark", 3 * MINUTE_MS / SLOT_MS));
         assert_eq!(owner.engine.current()[0].severity, severity, "{needed} of {operators}");
 
         owner.view.clusters[0].seats[1].state = OperatorState::Here;
         for slot in 20..30 {
             owner.pass_slot(slot, false);
         }
-        assert_eq!(owner.told[1], ("resolved", "operator_dark".into(), 20 + MINUTE / SLOT_MS));
+        assert_eq!(owner.told[1], ("resolved", "operator_dark".into(), 20 + MINUTE_MS / SLOT_MS));
     }
 }
 
@@ -35,7 +37,7 @@ fn short_outages_of_another_operator_do_not_repeat_an_alert() {
         owner.pass_slot(slot, false);
     }
     let told: Vec<_> = owner.told.iter().map(|(what, _, slot)| (*what, *slot)).collect();
-    let wait = 3 * MINUTE / SLOT_MS;
+    let wait = 3 * MINUTE_MS / SLOT_MS;
     assert_eq!(told, [("raised", wait), ("changed", 150 + wait), ("raised", 150 + wait)]);
 }
 
@@ -43,7 +45,7 @@ fn short_outages_of_another_operator_do_not_repeat_an_alert() {
 fn agreed_absence_raises_no_alert_until_it_takes_longer() {
     let until = 2 * SLOTS_PER_EPOCH;
     let reason = AbsenceReason::Restart;
-    for (is_agreed, raised) in [(true, until), (false, 3 * MINUTE / SLOT_MS)] {
+    for (is_agreed, raised) in [(true, until), (false, 3 * MINUTE_MS / SLOT_MS)] {
         let mut owner = Owner::with_validators(1);
         owner.view.clusters[0].seats[1].state = OperatorState::Offline;
         owner.view.clusters[0].absences.current.push(OperatorAbsence {
@@ -300,7 +302,7 @@ fn equivocation_and_incompatible_versions_have_alerts() {
     let told: Vec<_> =
         owner.told.iter().map(|(what, code, slot)| (*what, code.as_str(), *slot)).collect();
     let expected = [
-        ("raised", "misfit", 50 + 2 * MINUTE / SLOT_MS),
+        ("raised", "misfit", 50 + 2 * MINUTE_MS / SLOT_MS),
         ("resolved", "misfit", 80),
         ("raised", "contradicted", 100),
         ("resolved", "contradicted", DAY + 100),

@@ -1,12 +1,14 @@
 //! Alerts across a restart of the node: one for each cause, with one end.
 
+use hearth_types::MINUTE_MS;
+
 use super::*;
 
 /// Slot in which the node stops, and the first one in which it runs again.
 const STOP: u64 = 200;
 const START: u64 = 210;
 /// Slots of an hour.
-const HOUR: u64 = 60 * MINUTE / SLOT_MS;
+const HOUR: u64 = 60 * MINUTE_MS / SLOT_MS;
 
 impl Owner {
     /// Restarts the node. Until [`START`], its view is empty.
@@ -30,16 +32,16 @@ impl Owner {
 fn alert_outlives_a_restart_and_ends_once() {
     let cases: [(&str, u64, Disturbance); 7] = [
         ("not_signing", HOUR, |view, out| set_offline(view, &[1, 2], out)),
-        ("operator_dark", MINUTE / SLOT_MS, |view, out| set_offline(view, &[1], out)),
-        ("no_beacon_node", 2 * MINUTE / SLOT_MS, |view, out| {
+        ("operator_dark", MINUTE_MS / SLOT_MS, |view, out| set_offline(view, &[1], out)),
+        ("no_beacon_node", 2 * MINUTE_MS / SLOT_MS, |view, out| {
             view.beacons[0].state = if out { BeaconState::Silent } else { BeaconState::Ready };
         }),
         ("duties_missed", HOUR, |_, _| {}),
-        ("clock_off", MINUTE / SLOT_MS, |view, out| {
+        ("clock_off", MINUTE_MS / SLOT_MS, |view, out| {
             view.checks = vec![clock(if out { -120_000 } else { 0 })];
         }),
         ("other_chain", HOUR, |view, out| view.clusters[0].other_chain = if out { 2 } else { 0 }),
-        ("signed_elsewhere", 2 * MINUTE / SLOT_MS, |view, out| {
+        ("signed_elsewhere", 2 * MINUTE_MS / SLOT_MS, |view, out| {
             view.clusters[0].signed_elsewhere = u32::from(out);
         }),
     ];
@@ -80,7 +82,10 @@ fn alert_outlives_a_restart_of_its_cluster_within_the_node() {
     assert_eq!(owner.alerts().len(), 1, "{:?}", owner.told);
     set_offline(&mut owner.view, &[1], false);
     (START + 10..START + 20).for_each(|slot| owner.pass(slot));
-    assert_eq!(owner.alerts()[1..], [("resolved", "operator_dark", START + 10 + MINUTE / SLOT_MS)]);
+    assert_eq!(
+        owner.alerts()[1..],
+        [("resolved", "operator_dark", START + 10 + MINUTE_MS / SLOT_MS)]
+    );
 }
 
 #[test]
@@ -111,7 +116,8 @@ fn alert_ends_after_a_restart_without_its_subject() {
         (START..START + HOUR).for_each(|slot| owner.pass(slot));
         let ended: Vec<_> =
             owner.alerts().into_iter().filter(|(what, ..)| *what == "resolved").collect();
-        let expected = ends.then_some(("resolved", "operator_dark", START + 2 * MINUTE / SLOT_MS));
+        let expected =
+            ends.then_some(("resolved", "operator_dark", START + 2 * MINUTE_MS / SLOT_MS));
         assert_eq!(ended, Vec::from_iter(expected), "{name}");
     }
 }
@@ -127,7 +133,7 @@ fn operator_must_sign_to_end_its_alert_after_a_restart() {
     (signs..signs + 20).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3, 4]));
     assert_eq!(
         owner.alerts()[1..],
-        [("resolved", "operator_not_signing", signs + MINUTE / SLOT_MS)]
+        [("resolved", "operator_not_signing", signs + MINUTE_MS / SLOT_MS)]
     );
 }
 

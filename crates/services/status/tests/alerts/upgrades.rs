@@ -5,12 +5,13 @@ use hearth_api::builders::{BuilderSupport, BuildersView};
 use hearth_api::feature::Feature;
 use hearth_api::updates::ReleaseView;
 use hearth_api::view::GloasView;
+use hearth_types::MINUTE_MS;
 
-use super::{MINUTE, Owner};
+use super::Owner;
 
 /// 2027-01-15 08:00 UTC.
 const FORK_MS: u64 = 1_800_000_000_000;
-const NOW_MS: u64 = FORK_MS - 90 * 24 * 60 * MINUTE;
+const NOW_MS: u64 = FORK_MS - 90 * 24 * 60 * MINUTE_MS;
 
 fn alert(mut owner: Owner, code: &str) -> Option<Alert> {
     let _told = owner.engine.update(NOW_MS, &owner.view);
@@ -40,7 +41,7 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
         (release(true), Some(NOW_MS), "Hearth 2.0.0 supports this upgrade"),
         (release(false), Some(NOW_MS), "No Hearth release supports this upgrade"),
         (None, Some(NOW_MS), "No Hearth release supports this upgrade"),
-        (None, Some(NOW_MS - 7 * 24 * 60 * MINUTE), "can't tell whether"),
+        (None, Some(NOW_MS - 7 * 24 * 60 * MINUTE_MS), "can't tell whether"),
         (None, None, "can't tell whether"),
     ] {
         let mut owner = Owner::with_validators(1);
@@ -59,7 +60,7 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
 // Shows: provisional-fork
 #[test]
 fn provisional_fork_risks_blocks_and_hides_no_unknown_fork_after_it() {
-    let later_ms = FORK_MS + 24 * 60 * MINUTE;
+    let later_ms = FORK_MS + 24 * 60 * MINUTE_MS;
     for (ends_ms, has_fork_after_next) in
         [(None, false), (Some(later_ms), false), (Some(later_ms), true)]
     {
@@ -96,7 +97,7 @@ fn provisional_fork_risks_blocks_and_hides_no_unknown_fork_after_it() {
 #[test]
 fn unknown_fork_in_the_past_is_not_announced_as_upcoming() {
     let mut owner = Owner::with_validators(1);
-    owner.view.network.as_mut().unwrap().unknown_from_ms = Some(NOW_MS - 3 * 24 * 60 * MINUTE);
+    owner.view.network.as_mut().unwrap().unknown_from_ms = Some(NOW_MS - 3 * 24 * 60 * MINUTE_MS);
 
     let alert = alert(owner, "new_rules").unwrap();
     assert_eq!(alert.severity, Severity::Critical);
@@ -209,7 +210,7 @@ fn owner_with_builder(listed_by: &[u8], unknown: &[u8]) -> Owner {
 /// The alert about builders, once the operators' lists have had five minutes to arrive.
 fn builders_alert(mut owner: Owner) -> Option<Alert> {
     for minutes_left in (1..=5).rev() {
-        let _told = owner.engine.update(NOW_MS - minutes_left * MINUTE, &owner.view);
+        let _told = owner.engine.update(NOW_MS - minutes_left * MINUTE_MS, &owner.view);
         assert!(owner.engine.current().iter().all(|alert| alert.kind.code() != "no_builders"));
     }
     alert(owner, "no_builders")

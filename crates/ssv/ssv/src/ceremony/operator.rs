@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use hearth_crypto::{Polynomial, SecretKey};
-use hearth_types::{ExecutionAddress, OwnerAddress, UnixMillis, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, MINUTE_MS, OwnerAddress, UnixMillis, ValidatorPubkey};
 use rand::CryptoRng;
 use ssz::{Decode, Encode};
 
@@ -42,7 +42,7 @@ use crate::private_key::OperatorPrivateKey;
 
 /// The time allowed for one validator's run. Several validators run one after another, so each
 /// gets this much more time than the one before.
-const LIFETIME_MS: u64 = 60_000;
+const LIFETIME_MS: u64 = MINUTE_MS;
 /// The longest time between two messages from an initiator. In between, it may wait up to 90 s for
 /// each of two responses. The limit is needed because an initiator doesn't say when it gives up.
 pub(super) const PAUSE_MS: u64 = 300_000;

@@ -6,15 +6,14 @@
 
 use hearth_crypto::SecretKey;
 use hearth_types::{
-    DepositMessage, ExecutionAddress, ForkVersion, Gwei, OwnerAddress, OwnerNonce, SignatureBytes,
-    SigningRoot, ValidatorPubkey,
+    DepositMessage, ExecutionAddress, ForkVersion, GWEI_PER_ETH, Gwei, OwnerAddress, OwnerNonce,
+    SignatureBytes, SigningRoot, ValidatorPubkey,
 };
 use ssz_types::typenum::U32;
 use thiserror::Error;
 
 use super::messages::{Bytes, list};
 
-const GWEI_PER_ETH: u64 = 1_000_000_000;
 /// The range of deposit amounts that a ceremony allows.
 const DEPOSIT_RANGE_GWEI: std::ops::RangeInclusive<u64> = 32 * GWEI_PER_ETH..=2_048 * GWEI_PER_ETH;
 

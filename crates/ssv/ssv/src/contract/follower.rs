@@ -7,7 +7,9 @@
 //! reverted until the position is on the chain again.
 
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionBlock, SsvNetwork, UnixMillis};
+use hearth_types::{
+    BlockHash, BlockRef, ContractLog, ExecutionBlock, MINUTE_MS, SsvNetwork, UnixMillis,
+};
 use thiserror::Error;
 
 use super::rows::Row;
@@ -260,7 +262,7 @@ impl Follower {
     fn check_newest(&mut self, newest: ExecutionBlock, now: UnixMillis) -> Result<(), FollowError> {
         let age_ms = now.millis_since(newest.time);
         if age_ms > OLDEST_HEAD_MS {
-            return Err(FollowError::Behind { minutes: age_ms / 60_000 });
+            return Err(FollowError::Behind { minutes: age_ms / MINUTE_MS });
         }
 
         if self.distance == 0 {

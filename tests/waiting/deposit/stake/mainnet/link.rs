@@ -13,13 +13,12 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use futures::{StreamExt, stream};
 use hearth_api::wallet::Transaction;
-use hearth_types::Slot;
+use hearth_types::{GWEI_PER_ETH, Slot};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
-use super::ETH;
 use super::committees::Committees;
 use super::formats::{blinded_block_in_ssz, block_in_ssz, queue_in_json};
 
@@ -74,7 +73,8 @@ impl Link {
         for _ in 0..conditions.beacon_nodes {
             listeners.push(TcpListener::bind("127.0.0.1:0").await.expect("a port is free"));
         }
-        let deposit = [&[7; 80][..], &(32 * ETH).to_le_bytes(), &[7; 96], &[0; 8]].concat();
+        let deposit =
+            [&[7; 80][..], &(32 * GWEI_PER_ETH).to_le_bytes(), &[7; 96], &[0; 8]].concat();
         let queue = deposit.repeat(conditions.scale * DEPOSITS).into();
         let link = Arc::new(Self {
             urls: listeners

@@ -4,7 +4,7 @@ use hearth_api::deposit::DepositCheck;
 use hearth_api::disclosure::NodeCondition;
 use hearth_api::payment::DepositVerdict;
 use hearth_api::view::OperatorStatus;
-use hearth_types::ForkName;
+use hearth_types::{ForkName, GWEI_PER_ETH};
 
 use super::*;
 use crate::concern::{Concern, ForkRisk, ForkTimes, Operators, fork_risks, unknown_fork_starts};
@@ -79,7 +79,7 @@ fn activation_waits_for_the_deposit_queue_even_if_its_speed_is_unknown() {
 
     let mut state = hoodi();
     assert_eq!(epochs(&state), 13);
-    state.deposits.amounts = vec![Gwei::new(32 * ETH); 800];
+    state.deposits.amounts = vec![Gwei::new(32 * GWEI_PER_ETH); 800];
     assert_eq!(epochs(&state), 111);
     state.active_count_and_pace = None;
     assert_eq!(epochs(&state), 211);

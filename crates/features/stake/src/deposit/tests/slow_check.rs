@@ -1,5 +1,7 @@
 //! Deposits that come between a read of the chain and a payment.
 
+use hearth_types::GWEI_PER_ETH;
+
 use super::*;
 use crate::refusal::Refusal;
 
@@ -7,14 +9,14 @@ use crate::refusal::Refusal;
 fn status_stops_all_ways_to_pay_if_it_has_learned_more_than_the_check() {
     use Answer::{FirstIsFinal, Nothing};
     let shown = |step, gwei| DepositView { step, stake: Gwei::new(gwei), ..DepositView::default() };
-    let amount = Gwei::new(ETH);
+    let amount = Gwei::new(GWEI_PER_ETH);
     let first = |validators| {
         shown(DepositStep::First { validators, amount, whole: false, blind: false }, 0)
     };
     let rest =
         |validators, gwei| shown(DepositStep::Rest { validators, amount, missing: amount }, gwei);
-    let settling = || shown(DepositStep::Settling { validators: 2 }, ETH);
-    let complete = shown(DepositStep::Complete, 32 * ETH);
+    let settling = || shown(DepositStep::Settling { validators: 2 }, GWEI_PER_ETH);
+    let complete = shown(DepositStep::Complete, 32 * GWEI_PER_ETH);
     let elsewhere = shown(
         DepositStep::Elsewhere { validators: 1, found: "0xbb".into(), planned: String::new() },
         0,
@@ -23,12 +25,24 @@ fn status_stops_all_ways_to_pay_if_it_has_learned_more_than_the_check() {
     for (name, answer, before, after, refusal) in [
         ("first deposits", Nothing, first(2), settling(), Some("pay twice")),
         ("one of them", Nothing, first(2), first(1), Some("pay twice")),
-        ("the rest", FirstIsFinal, rest(2, ETH), complete, Some("pay twice")),
-        ("the rest of one", FirstIsFinal, rest(2, ETH), rest(1, ETH), Some("pay twice")),
-        ("a part of the rest", FirstIsFinal, rest(2, ETH), rest(2, 2 * ETH), Some("pay twice")),
+        ("the rest", FirstIsFinal, rest(2, GWEI_PER_ETH), complete, Some("pay twice")),
+        (
+            "the rest of one",
+            FirstIsFinal,
+            rest(2, GWEI_PER_ETH),
+            rest(1, GWEI_PER_ETH),
+            Some("pay twice"),
+        ),
+        (
+            "a part of the rest",
+            FirstIsFinal,
+            rest(2, GWEI_PER_ETH),
+            rest(2, 2 * GWEI_PER_ETH),
+            Some("pay twice"),
+        ),
         ("another address", Nothing, elsewhere.clone(), elsewhere, Some("0xbb")),
-        ("the status catches up", FirstIsFinal, first(2), rest(2, ETH), None),
-        ("rewards", FirstIsFinal, rest(2, ETH), rest(2, ETH + 9_000), None),
+        ("the status catches up", FirstIsFinal, first(2), rest(2, GWEI_PER_ETH), None),
+        ("rewards", FirstIsFinal, rest(2, GWEI_PER_ETH), rest(2, GWEI_PER_ETH + 9_000), None),
         ("a reorg before the check", Nothing, settling(), settling(), None),
     ] {
         let finding = compare_status(&PLAN, &[state(answer)], [&before, &after]);
@@ -79,7 +93,7 @@ fn validator_is_unpaid_only_if_no_beacon_node_has_its_deposit() {
 fn listed_file_has_the_validators_of_the_verdict_and_no_other() {
     let mut unequal = state(Answer::RestIsQueued).unwrap();
     unequal.deposits.requested.truncate(1);
-    unequal.deposits.requested[0].amount = Gwei::new(ETH);
+    unequal.deposits.requested[0].amount = Gwei::new(GWEI_PER_ETH);
     let mut one_on_its_way = Book::default();
     hand_out(&mut one_on_its_way, None).unwrap();
 
@@ -97,8 +111,8 @@ fn announcement_names_a_deposit_that_all_answers_have_and_the_status_lacks() {
     let cluster = hearth_types::ClusterId::new([1; 32]);
     let checked = CheckedStakes::default();
     for (answers, shown, expected) in [
-        ([FirstIsFinal, FirstIsFinal], 0, ETH),
-        ([FirstIsFinal, FirstIsFinal], 2 * ETH, 2 * ETH),
+        ([FirstIsFinal, FirstIsFinal], 0, GWEI_PER_ETH),
+        ([FirstIsFinal, FirstIsFinal], 2 * GWEI_PER_ETH, 2 * GWEI_PER_ETH),
         ([FirstIsFinal, Nothing], 0, 0),
     ] {
         checked.record(cluster, &PLAN, &answers.map(state));
@@ -111,7 +125,7 @@ fn stake_of_an_announcement_is_stored_with_its_payment() {
     let mut book = Book::default();
     let id = hand_out(&mut book, None).unwrap();
     for (result, stake) in
-        [(WalletResult::Sent { hash: None }, Some(ETH)), (WalletResult::NotSent, None)]
+        [(WalletResult::Sent { hash: None }, Some(GWEI_PER_ETH)), (WalletResult::NotSent, None)]
     {
         book.report(id, result, 0).unwrap();
         assert_eq!(

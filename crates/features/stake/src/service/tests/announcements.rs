@@ -6,7 +6,8 @@ use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, Slot, UnixMillis,
+    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, GWEI_PER_ETH, Root, ScheduledFork, Slot,
+    UnixMillis,
 };
 use tokio::sync::watch;
 
@@ -151,7 +152,7 @@ async fn deposit_that_is_reported_while_the_first_one_settles_is_that_one() {
     );
     service.deposits.start(CLUSTER, 1, watch::channel(Vec::new()).1).set(DepositOnChain {
         step: DepositStep::Settling { validators: 2 },
-        lowest_stake: Gwei::new(ETH),
+        lowest_stake: Gwei::new(GWEI_PER_ETH),
         ..DepositOnChain::default()
     });
 
@@ -230,7 +231,7 @@ async fn deposit_undo_during_deposit_done_has_the_last_word() {
 /// Announcements since the last call, with their stakes in ETH.
 fn take_announced(service: &StakeService<SlowHost>) -> Vec<(DepositProgress, u64)> {
     let announced = std::mem::take(&mut *service.host.announced.lock().unwrap());
-    announced.into_iter().map(|(progress, stake)| (progress, stake.get() / ETH)).collect()
+    announced.into_iter().map(|(progress, stake)| (progress, stake.get() / GWEI_PER_ETH)).collect()
 }
 
 /// Beacon node of a new chain with the plan's fork version, whose genesis has the deposits of this

@@ -7,7 +7,7 @@ use hearth_api::deposit::DepositCheck::{Checklist, Fork};
 use hearth_api::shared_stake::SharedAction::{Execute, Pay, Propose, Sign};
 use hearth_api::shared_stake::{PrepareSharedRequest, SharedAction, SharedIntent};
 use hearth_sim::requests::Constants;
-use hearth_types::{Epoch, ForkSchedule};
+use hearth_types::{DAY_MS, Epoch, ForkSchedule, GWEI_PER_ETH};
 
 use super::faulty_client::{hanging, skip_wait};
 use super::members::{Members, Node};
@@ -57,7 +57,6 @@ async fn each_check_of_a_shared_deposit_has_its_own_override_and_only_warns_of_t
 
 #[tokio::test]
 async fn payment_warns_of_a_fork_for_which_the_deposit_would_be_refused() {
-    const DAY_MS: u64 = 86_400_000;
     let mut all = Members::new(false).await;
     all.open_payments().await;
 
@@ -91,7 +90,10 @@ async fn safe_forces_the_exit_with_nodes_that_start_after_an_unknown_fork() {
 
     all.execute(SharedIntent::ForceExit).await;
     all.advance(20);
-    assert!(all.chain.balance_of(all.cluster.plan.safe()) > 31 * u128::from(ETH) * 1_000_000_000);
+    assert!(
+        all.chain.balance_of(all.cluster.plan.safe())
+            > 31 * u128::from(GWEI_PER_ETH) * 1_000_000_000
+    );
 }
 
 // Shows: funded-stays-funded
@@ -148,7 +150,10 @@ async fn safe_forces_the_exit_of_a_validator_that_is_not_found_by_its_key() {
 
     all.execute(SharedIntent::ForceExit).await;
     all.advance(20);
-    assert!(all.chain.balance_of(all.cluster.plan.safe()) > 31 * u128::from(ETH) * 1_000_000_000);
+    assert!(
+        all.chain.balance_of(all.cluster.plan.safe())
+            > 31 * u128::from(GWEI_PER_ETH) * 1_000_000_000
+    );
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use hearth_settings::Settings;
 use hearth_shared_stake::{Action, Member, Note, Plan, Proposal};
 use hearth_sim::http::{Server, SharedChain, practice};
 use hearth_types::typed::PRACTICE_WALLETS;
-use hearth_types::{ChainSpec, ContractCall, MemberIndex, Root, UnixMillis, Wei};
+use hearth_types::{ChainSpec, ContractCall, GWEI_PER_ETH, MemberIndex, Root, UnixMillis, Wei};
 use serde_json::json;
 
 use super::announcements::forks_from;
@@ -80,7 +80,8 @@ impl Members {
     /// `history` begins at genesis, and the clock stands at the slot `now`.
     async fn after(history: fn(&SharedChain, &Session), now: u64) -> Self {
         let home = tempfile::tempdir().unwrap();
-        let members = PRACTICE_WALLETS.map(|wallet| Member { wallet, part: Gwei::new(8 * ETH) });
+        let members =
+            PRACTICE_WALLETS.map(|wallet| Member { wallet, part: Gwei::new(8 * GWEI_PER_ETH) });
         let plan = Plan::new(members[..4].to_vec(), 3, [0; 16]).unwrap();
         let version = Network::practice().fork_version;
         let mut creation = Creation::for_tests(home.path(), 4, version).paying(plan.safe());
@@ -192,7 +193,7 @@ fn stake_through_safe(chain: &SharedChain, session: &Session) {
     for member in plan.members() {
         transfer(chain, member.wallet, plan.safe(), Wei::from_gwei(member.part));
     }
-    for (nonce, amount) in (0..).zip([ETH, 31 * ETH].map(Gwei::new)) {
+    for (nonce, amount) in (0..).zip([GWEI_PER_ETH, 31 * GWEI_PER_ETH].map(Gwei::new)) {
         execute_elsewhere(chain, session, &Proposal { nonce, action: Action::Deposit { amount } });
     }
 }
@@ -225,7 +226,7 @@ fn execute_elsewhere(chain: &SharedChain, session: &Session, proposal: &Proposal
 
 fn stake_directly(chain: &SharedChain, session: &Session) {
     chain.pay(&session.state().plan().setup().creation()).unwrap();
-    for amount in [ETH, 31 * ETH].map(Gwei::new) {
+    for amount in [GWEI_PER_ETH, 31 * GWEI_PER_ETH].map(Gwei::new) {
         let proposal = Proposal { nonce: 0, action: Action::Deposit { amount } };
         let it = proposal.transaction(session.state().roster().safe(), &session.cluster.validator);
         chain

@@ -10,11 +10,11 @@ use hearth_obol::wire::deposit_note::DEPOSIT_NOTE;
 use hearth_obol::wire::notes::{Note, Notes};
 use hearth_obol::wire::shared_note::{PLAN_NOTE, SHARED_NOTE};
 use hearth_obol::wire::state_note::STATE_NOTE;
-use hearth_types::{LockHash, OperatorIndex, UnixMillis};
+use hearth_types::{DAY_MS, LockHash, OperatorIndex, UnixMillis};
 
 /// How long a note counts even if it says nothing anymore. This lets a withdrawal reach operators
 /// that were offline at first.
-const WITHDRAWAL_MS: u64 = 24 * 3_600_000;
+const WITHDRAWAL_MS: u64 = DAY_MS;
 
 /// Whether this operator has a note that the others should get: about its node, a charter that it
 /// has signed, a deposit or a shared stake. Without any, only the coordination of planned downtime

@@ -1,10 +1,10 @@
 use hearth_testkit::operator;
-use hearth_types::{Epoch, LockHash};
+use hearth_types::{Epoch, HOUR_MS, LockHash};
 use proptest::prelude::*;
 
 use super::*;
 use crate::cluster::matching_words;
-use crate::month::{DAY_HOURS, HOUR_MS};
+use crate::month::DAY_HOURS;
 use crate::wire::absence_note::{AbsenceNote, AbsenceReason, AbsenceStage, permission_note};
 use crate::wire::charter_note::{Charter, CharterNote, CharterSignature};
 

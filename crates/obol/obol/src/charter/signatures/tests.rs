@@ -1,9 +1,9 @@
 use hearth_testkit::operator;
-use hearth_types::LockHash;
+use hearth_types::{HOUR_MS, LockHash};
 use proptest::prelude::*;
 
 use super::*;
-use crate::month::{DAY_HOURS, HOUR_MS};
+use crate::month::DAY_HOURS;
 
 const CLUSTER: ClusterSize = ClusterSize {
     id: LockHash::new([7; 32]),

@@ -3,6 +3,7 @@
 //!
 //! "Earlier versions" are Hearth versions from before these limits existed (protocol revision 0).
 
+use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS};
 use thiserror::Error;
 
 use super::message::Entry;
@@ -14,18 +15,13 @@ pub(super) const MAX_KIND_BYTES: usize = 16;
 pub(super) const MAX_SUBJECT_BYTES: usize = 32;
 /// How far an author's clock may be ahead, and how long after its expiry a note may arrive without
 /// being a fault.
-pub(super) const CLOCK_TOLERANCE_MS: u64 = 10 * MINUTE;
+pub(super) const CLOCK_TOLERANCE_MS: u64 = 10 * MINUTE_MS;
 /// Maximum number of operators in a cluster that exchanges all kinds. Larger ones only exchange
 /// deposit notes, because their lists of notes would be too long.
 pub(super) const MAX_OPERATORS: usize = 32;
 /// Body length limit of earlier versions. They reject a message with a longer body.
 const EARLIER_BODY_BYTES: usize = 1 << 10;
 
-// Milliseconds.
-const SECOND: u64 = 1_000;
-const MINUTE: u64 = 60 * SECOND;
-const HOUR: u64 = 60 * MINUTE;
-const DAY: u64 = 24 * HOUR;
 /// Period of notes that stay until another one replaces them.
 const FOREVER: u64 = u64::MAX;
 
@@ -52,8 +48,8 @@ pub(super) static KINDS: [Limits; 12] = [
         kind: "deposit",
         bytes: 1 << 10,
         notes: 1,
-        kept_ms: 62 * DAY,
-        every_ms: SECOND,
+        kept_ms: 62 * DAY_MS,
+        every_ms: SECOND_MS,
         is_replaceable: true,
     },
     Limits {
@@ -61,15 +57,15 @@ pub(super) static KINDS: [Limits; 12] = [
         bytes: 2 << 10,
         notes: 1,
         kept_ms: FOREVER,
-        every_ms: MINUTE,
+        every_ms: MINUTE_MS,
         is_replaceable: true,
     },
     Limits {
         kind: "state",
         bytes: 1 << 10,
         notes: 1,
-        kept_ms: 15 * MINUTE,
-        every_ms: MINUTE,
+        kept_ms: 15 * MINUTE_MS,
+        every_ms: MINUTE_MS,
         is_replaceable: true,
     },
     Limits {
@@ -77,15 +73,15 @@ pub(super) static KINDS: [Limits; 12] = [
         bytes: MAX_BUILDERS_NOTE_BYTES,
         notes: 1,
         kept_ms: BUILDERS_NOTE_LIFETIME_MS,
-        every_ms: MINUTE,
+        every_ms: MINUTE_MS,
         is_replaceable: true,
     },
     Limits {
         kind: "absence",
         bytes: 256,
         notes: 32,
-        kept_ms: 62 * DAY,
-        every_ms: MINUTE,
+        kept_ms: 62 * DAY_MS,
+        every_ms: MINUTE_MS,
         is_replaceable: true,
     },
     Limits {
@@ -93,8 +89,8 @@ pub(super) static KINDS: [Limits; 12] = [
         kind: "yes",
         bytes: 64,
         notes: 96,
-        kept_ms: 62 * DAY,
-        every_ms: SECOND,
+        kept_ms: 62 * DAY_MS,
+        every_ms: SECOND_MS,
         is_replaceable: false,
     },
     Limits {
@@ -102,7 +98,7 @@ pub(super) static KINDS: [Limits; 12] = [
         bytes: 4 << 10,
         notes: 12,
         kept_ms: FOREVER,
-        every_ms: MINUTE,
+        every_ms: MINUTE_MS,
         is_replaceable: true,
     },
     Limits {
@@ -110,8 +106,8 @@ pub(super) static KINDS: [Limits; 12] = [
         kind: "seen",
         bytes: 3_584,
         notes: 62,
-        kept_ms: 62 * DAY,
-        every_ms: HOUR,
+        kept_ms: 62 * DAY_MS,
+        every_ms: HOUR_MS,
         is_replaceable: true,
     },
     Limits {
@@ -119,16 +115,16 @@ pub(super) static KINDS: [Limits; 12] = [
         kind: "result",
         bytes: 1 << 10,
         notes: 24,
-        kept_ms: 731 * DAY,
-        every_ms: MINUTE,
+        kept_ms: 731 * DAY_MS,
+        every_ms: MINUTE_MS,
         is_replaceable: false,
     },
     Limits {
         kind: "stake",
         bytes: 1 << 10,
         notes: 1,
-        kept_ms: 62 * DAY,
-        every_ms: SECOND,
+        kept_ms: 62 * DAY_MS,
+        every_ms: SECOND_MS,
         is_replaceable: true,
     },
     Limits {
@@ -136,7 +132,7 @@ pub(super) static KINDS: [Limits; 12] = [
         bytes: 512,
         notes: 1,
         kept_ms: FOREVER,
-        every_ms: MINUTE,
+        every_ms: MINUTE_MS,
         is_replaceable: true,
     },
     Limits {
@@ -144,7 +140,7 @@ pub(super) static KINDS: [Limits; 12] = [
         bytes: 4 << 10,
         notes: 1,
         kept_ms: FOREVER,
-        every_ms: SECOND,
+        every_ms: SECOND_MS,
         is_replaceable: true,
     },
 ];
@@ -155,7 +151,7 @@ pub(super) static OTHER_KINDS: Limits = Limits {
     bytes: 4 << 10,
     notes: 16,
     kept_ms: FOREVER,
-    every_ms: MINUTE,
+    every_ms: MINUTE_MS,
     is_replaceable: true,
 };
 
@@ -191,7 +187,7 @@ impl Limits {
     /// Whether notes of this kind are kept for a day or more. Only these are saved to disk, and
     /// forwarded as soon as they arrive.
     pub(super) const fn is_lasting(&self) -> bool {
-        self.kept_ms >= DAY
+        self.kept_ms >= DAY_MS
     }
 
     /// Whether a note with this body is saved in the main file. Earlier versions reject that file

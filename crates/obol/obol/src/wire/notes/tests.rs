@@ -1,4 +1,5 @@
 use hearth_testkit::operator;
+use hearth_types::MINUTE_MS;
 use proptest::prelude::*;
 
 use super::kinds::{KINDS, MAX_KIND_BYTES, MAX_SUBJECT_BYTES, OTHER_KINDS};
@@ -6,7 +7,6 @@ use super::*;
 
 const CLUSTER: LockHash = LockHash::new([7; 32]);
 const NOW: UnixMillis = UnixMillis::new(1_000_000_000);
-const MINUTE: u64 = 60_000;
 
 fn key(position: u8) -> NodeKey {
     NodeKey::from_bytes(&[position + 1; 32]).unwrap()
@@ -18,7 +18,7 @@ fn no_notes() -> Notes {
 
 fn note(kind: &str, subject: u8, at: u64, body: &[u8]) -> Note {
     let at = NOW.saturating_add(at);
-    let until = at.saturating_add(300 * MINUTE);
+    let until = at.saturating_add(300 * MINUTE_MS);
     Note { kind: kind.into(), subject: vec![subject], at, until, body: body.to_vec() }
 }
 
@@ -134,7 +134,7 @@ fn every_message_shows_whether_its_sender_takes_part_in_agreements() {
 fn notes_beyond_the_limits_of_their_kind_are_dropped() {
     let state = |at: u64, minutes: u64, bytes: usize| {
         let at = UnixMillis::new(at);
-        let until = at.saturating_add(minutes * MINUTE);
+        let until = at.saturating_add(minutes * MINUTE_MS);
         Note { kind: "state".into(), subject: Vec::new(), at, until, body: vec![0; bytes] }
     };
     let now = NOW.get();
@@ -145,10 +145,10 @@ fn notes_beyond_the_limits_of_their_kind_are_dropped() {
         ("as allowed", state(now, 15, 1 << 10), true, None),
         ("too long", state(now, 15, (1 << 10) + 1), false, Some(NoteFault::TooLong)),
         ("lasts too long", state(now, 16, 1), false, Some(NoteFault::EndsTooLate)),
-        ("almost too far ahead", state(now + 10 * MINUTE, 15, 1), true, None),
-        ("too far ahead", state(now + 10 * MINUTE + 1, 15, 1), false, Some(NoteFault::Future)),
-        ("just ended", state(now - 15 * MINUTE, 15, 1), false, None),
-        ("ended long ago", state(now - 25 * MINUTE, 15, 1), false, Some(NoteFault::Ended)),
+        ("almost too far ahead", state(now + 10 * MINUTE_MS, 15, 1), true, None),
+        ("too far ahead", state(now + 10 * MINUTE_MS + 1, 15, 1), false, Some(NoteFault::Future)),
+        ("just ended", state(now - 15 * MINUTE_MS, 15, 1), false, None),
+        ("ended long ago", state(now - 25 * MINUTE_MS, 15, 1), false, Some(NoteFault::Ended)),
         ("unknown kind", later.clone(), true, None),
         (
             "unknown kind, too long",
@@ -173,7 +173,7 @@ fn notes_beyond_the_limits_of_their_kind_are_dropped() {
 
 #[test]
 fn author_cannot_add_observations_to_a_month_with_a_final_report() {
-    let day = |day: u64| UnixMillis::new(day * 24 * 60 * MINUTE);
+    let day = |day: u64| UnixMillis::new(day * 24 * 60 * MINUTE_MS);
     // 12 January 1970.
     let seen = Note {
         kind: "seen".into(),
@@ -287,7 +287,7 @@ fn endless_notes_are_dropped_until_their_author_slows_down() {
     let mut maya = no_notes();
     let mut receive = |second: u64| {
         let note = note("state", 0, 1_000 * second, &second.to_be_bytes());
-        let note = Note { until: note.at.saturating_add(MINUTE), ..note };
+        let note = Note { until: note.at.saturating_add(MINUTE_MS), ..note };
         let now = NOW.saturating_add(1_000 * second);
         maya.receive(operator(1), &message(vec![signed(1, &note)]), now).unwrap()
     };
@@ -390,7 +390,7 @@ proptest! {
             let mut node = no_notes();
             // A minute between two notes, so that none arrives too early.
             for (minute, note) in (0..).zip(notes) {
-                let now = NOW.saturating_add(minute * MINUTE);
+                let now = NOW.saturating_add(minute * MINUTE_MS);
                 node.receive(operator(3), &message(vec![note]), now).unwrap();
             }
             node.kept
@@ -420,7 +420,7 @@ proptest! {
             }
         }
         // By then, no operator has sent too many notes lately.
-        let later = NOW.saturating_add(100 * MINUTE);
+        let later = NOW.saturating_add(100 * MINUTE_MS);
         for _ in 0..2 {
             for (from, to) in (0..4).flat_map(|from| (0..4).map(move |to| (from, to))) {
                 ask(&mut each, to, from, later);

@@ -5,13 +5,11 @@ use hearth_obol::cluster::{
     Deposit, DepositFileError, Lock, Registration, amounts_to_sign, check_amounts, deposit_files,
     file_name, read_deposit_file, withdrawal_credentials,
 };
-use hearth_types::{ForkVersion, Gwei, Network, Networks};
+use hearth_types::{ForkVersion, GWEI_PER_ETH, Gwei, Network, Networks};
 use serde_json::Value;
 
 use crate::cluster::support::{latest_lock, rows, vectors_in};
 use crate::cluster::vectors::{bytes, vector, vector_json};
-
-const ETH: u64 = 1_000_000_000;
 
 fn network(fork_version: &Value) -> Network {
     let fork_version = ForkVersion::new(bytes(fork_version).try_into().unwrap());
@@ -77,13 +75,13 @@ fn amounts_follow_the_rules() {
     let gwei = |amounts: &[u64]| amounts.iter().copied().map(Gwei::new).collect::<Vec<_>>();
     for (amounts, compounding, allowed) in [
         (&[][..], false, true),
-        (&[16 * ETH, 16 * ETH], false, true),
-        (&[ETH - 1, 32 * ETH], false, false),
-        (&[32 * ETH + 1], false, false),
-        (&[32 * ETH + 1], true, true),
-        (&[2_048 * ETH], true, true),
-        (&[2_048 * ETH + 1], true, false),
-        (&[31 * ETH], false, false),
+        (&[16 * GWEI_PER_ETH, 16 * GWEI_PER_ETH], false, true),
+        (&[GWEI_PER_ETH - 1, 32 * GWEI_PER_ETH], false, false),
+        (&[32 * GWEI_PER_ETH + 1], false, false),
+        (&[32 * GWEI_PER_ETH + 1], true, true),
+        (&[2_048 * GWEI_PER_ETH], true, true),
+        (&[2_048 * GWEI_PER_ETH + 1], true, false),
+        (&[31 * GWEI_PER_ETH], false, false),
         (&[u64::MAX, u64::MAX], true, false),
     ] {
         assert_eq!(
@@ -93,12 +91,12 @@ fn amounts_follow_the_rules() {
         );
     }
     assert_eq!(amounts_to_sign(&gwei(&[32, 1, 32, 8, 1]), false), gwei(&[1, 8, 32]));
-    assert_eq!(amounts_to_sign(&[], false), gwei(&[1, 32].map(|eth| eth * ETH)));
-    assert_eq!(amounts_to_sign(&[], true), gwei(&[1, 8, 32, 256].map(|eth| eth * ETH)));
+    assert_eq!(amounts_to_sign(&[], false), gwei(&[1, 32].map(|eth| eth * GWEI_PER_ETH)));
+    assert_eq!(amounts_to_sign(&[], true), gwei(&[1, 8, 32, 256].map(|eth| eth * GWEI_PER_ETH)));
     for (amount, name) in [
-        (32 * ETH, "deposit-data.json"),
-        (2_048 * ETH, "deposit-data-2048eth.json"),
-        (8 * ETH + 50, "deposit-data-8.00000005eth.json"),
+        (32 * GWEI_PER_ETH, "deposit-data.json"),
+        (2_048 * GWEI_PER_ETH, "deposit-data-2048eth.json"),
+        (8 * GWEI_PER_ETH + 50, "deposit-data-8.00000005eth.json"),
     ] {
         assert_eq!(file_name(Gwei::new(amount)), name);
     }

@@ -3,8 +3,8 @@ mod safe;
 use hearth_crypto::SecretKey;
 use hearth_testkit::chain_spec;
 use hearth_types::{
-    CommitteeIndex, DepositMessage, Epoch, ExecutionAddress, ForkName, Gwei, Network, Root,
-    SingleAttestation, UnixMillis, ValidatorPubkey, unsigned_attestation,
+    CommitteeIndex, DepositMessage, Epoch, ExecutionAddress, ForkName, GWEI_PER_ETH, Gwei, Network,
+    Root, SingleAttestation, UnixMillis, ValidatorPubkey, unsigned_attestation,
 };
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -37,7 +37,7 @@ fn transaction(to: ExecutionAddress, gwei: u64, data: &[&[u8]]) -> Value {
 
 fn deposit(validator: u64, signer: u64, ether: u64) -> Value {
     let key = key(validator);
-    let gwei = ether * ETHER;
+    let gwei = ether * GWEI_PER_ETH;
     let credentials = [&[1][..], &[0; 11], WALLET.as_bytes()].concat();
     let message = DepositMessage {
         pubkey: ValidatorPubkey::new(key),
@@ -60,7 +60,7 @@ fn deposit(validator: u64, signer: u64, ether: u64) -> Value {
 }
 
 fn withdrawal(ether: u64) -> Value {
-    transaction(WITHDRAWAL_CONTRACT, 1, &[&key(0), &(ether * ETHER).to_be_bytes()])
+    transaction(WITHDRAWAL_CONTRACT, 1, &[&key(0), &(ether * GWEI_PER_ETH).to_be_bytes()])
 }
 
 fn ask(chain: &SharedChain, method: &str, argument: &Value) -> Result<Value, PaymentError> {
@@ -106,7 +106,7 @@ fn pass(shared: &SharedChain, seconds: u64) -> usize {
 fn state(chain: &SharedChain) -> Option<(&'static str, u64)> {
     let (validator, status) =
         chain.balances.validator(FIRST, None, &chain.lock(), &chain.deposits)?;
-    Some((status, validator.balance / ETHER))
+    Some((status, validator.balance / GWEI_PER_ETH))
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn validator_has_duties_only_from_its_activation_to_its_exit() {
     );
     assert_eq!(
         chain.balances.paid_until(WALLET, chain.lock().head()),
-        32 * ETHER + 7 * 81,
+        32 * GWEI_PER_ETH + 7 * 81,
         "seven rewards and no penalty"
     );
 }
@@ -183,7 +183,7 @@ fn deposit_has_a_receipt_an_event_and_a_place_in_past_queues() {
     let data = hex::decode(&log["data"].as_str().unwrap()[2..]).unwrap();
     assert_eq!(
         (data.len(), &data[192..240], &data[352..360]),
-        (576, &key(0)[..], &ETHER.to_le_bytes()[..])
+        (576, &key(0)[..], &GWEI_PER_ETH.to_le_bytes()[..])
     );
     let waiting =
         |slot| chain.deposits.queue_at(Slot::new(slot), &spec()).as_array().unwrap().len();
@@ -197,7 +197,8 @@ fn gas_is_estimated_only_for_a_transaction_that_would_succeed() {
         |call: Value| chain.answer_state(&json!({ "method": "eth_estimateGas", "params": [call] }));
 
     assert_eq!(estimate(deposit(0, 0, 1)), Some(Ok(json!("0x1fbd0"))));
-    let reverted = estimate(transaction(DEPOSIT_CONTRACT, ETHER, &[&[1]])).unwrap().unwrap_err();
+    let reverted =
+        estimate(transaction(DEPOSIT_CONTRACT, GWEI_PER_ETH, &[&[1]])).unwrap().unwrap_err();
     assert_eq!(reverted["code"], 3);
 }
 

@@ -2,7 +2,7 @@ use hearth_api::commands::{DutiesReply, DutiesRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, NetworkVotes, OnChain, Trace};
 use hearth_api::history::{Effectiveness, HistoryRequest, Period, Tally};
 use hearth_status::Miss;
-use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, HOUR_MS, MINUTE_MS, Slot, ValidatorIndex};
 use rusqlite::params;
 
 use super::super::duties::KEPT_HOURS;
@@ -222,7 +222,6 @@ fn totals_of_hours_equal_the_sums_of_their_validators() {
 
 #[test]
 fn missed_duty_is_in_the_next_digest_after_its_result() {
-    const MINUTE_MS: u64 = 60_000;
     // The digest comes at nine, or when the quiet hours end.
     for minute in [0, 1, 30, 59] {
         let last_digest = DAY + 9 * HOUR_MS + minute * MINUTE_MS;

@@ -9,14 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_api::cluster::ValidatorDetail;
 use hearth_api::duty::DutyRecord;
 use hearth_duties::{DutyEvent, RECIPIENT_TRANSITION_S};
-use hearth_types::{Duty, DutyKind, ExecutionAddress, Slot, UnixMillis, ValidatorPubkey};
+use hearth_types::{DAY_MS, Duty, DutyKind, ExecutionAddress, Slot, UnixMillis, ValidatorPubkey};
 
 use super::ClusterState;
 use crate::status::duty_log::is_counted;
 
 /// A replaced address is remembered for this long after it was last acceptable. Older blocks aren't
 /// checked.
-const REMEMBERED_MS: u64 = 24 * 3_600_000;
+const REMEMBERED_MS: u64 = DAY_MS;
 /// How many reported blocks are remembered.
 const MAX_REPORTED: usize = 1_024;
 

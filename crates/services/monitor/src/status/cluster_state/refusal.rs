@@ -8,7 +8,7 @@ use hearth_api::feature::Feature;
 use hearth_api::view::ClusterStage;
 use hearth_slashing::{HistoryGap, SigningReadiness};
 use hearth_text::{listed, text};
-use hearth_types::{ChainSpec, Epoch, UnixMillis};
+use hearth_types::{ChainSpec, Epoch, MINUTE_MS, UnixMillis};
 
 use super::{ClusterState, PlannedStart, SigningObstacle};
 
@@ -43,7 +43,7 @@ impl ClusterState {
 
         let minutes_until_end_of = |last: Epoch| {
             let from = spec?.slot_start(spec?.first_slot(last.next()));
-            Some(from.millis_since(now).div_ceil(60_000).max(1))
+            Some(from.millis_since(now).div_ceil(MINUTE_MS).max(1))
         };
         match self.readiness? {
             // A switch to new key shares is overdue, because some operators still use their old

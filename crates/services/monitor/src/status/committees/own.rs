@@ -7,9 +7,8 @@ use hearth_api::ssv::PaidFees;
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_status::{SsvBalance, SsvCluster};
 use hearth_text::{listed, text};
+use hearth_types::DAY_MS;
 use serde::{Deserialize, Serialize};
-
-const DAY_MS: u64 = 86_400_000;
 
 /// The names that were chosen when a committee was planned.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

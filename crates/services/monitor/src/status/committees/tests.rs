@@ -14,8 +14,8 @@ use hearth_status::{
     AlertEngine, SsvBalance, SsvCluster, SsvOperator, SsvStatus, can_spare_this_node, judge,
 };
 use hearth_testkit::cluster_view;
-use hearth_types::Slot;
 use hearth_types::typed::checksum_address;
+use hearth_types::{HOUR_MS, Slot};
 
 use super::*;
 use crate::metrics::page::readiness;

@@ -3,15 +3,15 @@ use hearth_api::disclosure::NodeCondition;
 use hearth_api::execution::ExecutionReadiness;
 use hearth_api::view::NetworkView;
 use hearth_testkit::cluster_view;
+use hearth_types::DAY_MS;
 
 use super::*;
 use crate::AlertEngine;
-use crate::alerts::engine::DAY;
 
 const NOW: u64 = 1_790_000_000_000;
-const OLD: u64 = NOW - 300 * DAY;
-const SOON: u64 = NOW + DAY;
-const LATER: u64 = NOW + 20 * DAY;
+const OLD: u64 = NOW - 300 * DAY_MS;
+const SOON: u64 = NOW + DAY_MS;
+const LATER: u64 = NOW + 20 * DAY_MS;
 
 /// Node of operator 1, with the newest fork of each of its beacon nodes and of each other operator.
 fn view(own: &[u64], others: &[Option<u64>]) -> NodeView {
@@ -110,12 +110,12 @@ fn node_without_reports_is_warned_of_the_fork_that_hearth_knows() {
     const GLOAS: u64 = 1_797_361_944_000;
     const GENESIS: u64 = 1_742_213_400_000;
     for (name, genesis_ms, own, now_ms, expected) in [
-        ("a month before", GENESIS, OLD, GLOAS - 30 * DAY, Some(Warning)),
-        ("a day before", GENESIS, OLD, GLOAS - DAY, Some(Critical)),
+        ("a month before", GENESIS, OLD, GLOAS - 30 * DAY_MS, Some(Warning)),
+        ("a day before", GENESIS, OLD, GLOAS - DAY_MS, Some(Critical)),
         ("afterward", GENESIS, OLD, GLOAS, Some(Warning)),
-        ("ready", GENESIS, GLOAS, GLOAS - DAY, None),
-        ("postponed", GENESIS, GLOAS + DAY, GLOAS - DAY, None),
-        ("a private chain of that name", GENESIS + 1_000, OLD, GLOAS - DAY, None),
+        ("ready", GENESIS, GLOAS, GLOAS - DAY_MS, None),
+        ("postponed", GENESIS, GLOAS + DAY_MS, GLOAS - DAY_MS, None),
+        ("a private chain of that name", GENESIS + 1_000, OLD, GLOAS - DAY_MS, None),
     ] {
         let network = Some(NetworkView {
             name: "hoodi".into(),
