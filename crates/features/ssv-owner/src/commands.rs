@@ -3,6 +3,7 @@
 //!
 //! ```text
 //! error, keyshares             key share files, without the chain
+//! withdrawal                   the address that a validator withdraws to
 //! duties, stake                validators' attestations and stake on the beacon chain
 //! handover                     checks that a validator has stopped before its key is split
 //! change_refusal               why a change to registered validators is refused
@@ -42,6 +43,7 @@ mod stake;
 mod start_refusal;
 pub(crate) mod survey;
 mod transaction;
+mod withdrawal;
 
 pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers,

@@ -5,48 +5,29 @@
 //! one balance.
 
 mod exit;
+mod order;
 mod rules;
 mod sheet;
 mod standing;
 #[cfg(test)]
 mod tests;
 
-use std::path::Path;
-
 use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
 use hearth_ssv::contract::{ClusterSnapshot, Contracts, Funding, SsvClusterId};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
 use hearth_types::{ContractCall, ValidatorPubkey};
+pub use order::ChangeOrder;
 use standing::Agreement;
 
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query};
 use super::change_refusal::ChangeRefusal;
-use super::clearance::{DoppelgangerCheck, DoppelgangerSources, WaitProgress};
+use super::clearance::{DoppelgangerCheck, DoppelgangerSources};
 use super::lido::DepositQueue;
 use super::report::{ClusterReport, Subject};
 use super::stake::{Members, StakeSources, Stakes};
 use super::start_refusal::StartTransaction;
 use super::transaction::for_wallet;
-
-/// A request to change one validator, or all validators that an account has with the same
-/// operators.
-#[derive(Clone, Copy)]
-pub struct ChangeOrder<'a> {
-    /// The validator or the account.
-    pub subject: Subject,
-    /// The operator IDs that select the SSV cluster. May be empty if the subject has only one
-    /// cluster.
-    pub operators: &'a [u64],
-    pub change: &'a SsvChange,
-    /// URLs of beacon nodes.
-    pub beacon_nodes: &'a [String],
-    /// Data directory of this node.
-    pub home: &'a Path,
-    /// Receives progress while the doppelganger check waits for blocks, which only happens for a
-    /// reactivation.
-    pub on_wait: WaitProgress<'a>,
-}
 
 /// Checks a change, and returns its transaction. The contract has accepted the transaction in a
 /// simulation, unless a warning says that the account has too little ether.

@@ -10,8 +10,7 @@ use hearth_types::{ExecutionAddress, ForkVersion, OwnerAddress, ValidatorPubkey}
 
 use super::chain::Chain;
 use super::duties::connect;
-use super::stake::has_vault;
-use super::survey::withdrawal_address;
+use super::withdrawal::{has_vault, withdrawal_address};
 
 /// Whether to search the deposit queue for validators that aren't on the beacon chain yet.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -172,7 +171,7 @@ pub(crate) mod tests {
     use hearth_types::{Gwei, Root};
 
     use super::*;
-    use crate::commands::survey::tests::queued_deposit;
+    use crate::commands::withdrawal::tests::queued_deposit;
 
     /// Validator of an account, as a beacon node shows it.
     #[derive(Clone, Copy, Debug)]

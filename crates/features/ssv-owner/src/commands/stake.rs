@@ -15,13 +15,11 @@ use hearth_files::read;
 use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_text::text;
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{
-    ExecutionAddress, ForkVersion, GWEI_PER_ETH, Root, SsvNetwork, ValidatorPubkey,
-};
+use hearth_types::{ForkVersion, GWEI_PER_ETH, Root, SsvNetwork, ValidatorPubkey};
 use serde::Deserialize;
 
 use super::duties::{DutiesError, connect};
-use super::survey::withdrawal_address;
+use super::withdrawal::{has_vault, withdrawal_address};
 
 /// The least stake that the contract counts for a validator, in ETH.
 const MIN_ETH: u64 = 32;
@@ -324,17 +322,13 @@ pub(crate) fn is_for_lido(keyshares: &Path) -> bool {
     read_deposits(keyshares).is_some_and(|all| all.values().any(|funds| funds.is_lidos))
 }
 
-/// Whether withdrawal credentials name Lido's vault.
-pub(super) fn has_vault(credentials: &[u8]) -> bool {
-    credentials.last_chunk().copied().map(ExecutionAddress::new).and_then(Lido::by_vault).is_some()
-}
-
 #[cfg(test)]
 mod tests {
     use hearth_api::lido::LIDO;
+    use hearth_types::ExecutionAddress;
 
     use super::*;
-    use crate::commands::survey::tests::queued_deposit;
+    use crate::commands::withdrawal::tests::queued_deposit;
 
     const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
 

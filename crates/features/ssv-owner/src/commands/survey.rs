@@ -12,14 +12,13 @@ use hearth_api::ssv::SsvOperators;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::stake::FollowedRequest;
 use hearth_beacon::{FollowedQueue, PendingDeposit, ValidatorStake};
-use hearth_obol::cluster::Deposit;
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{Contracts, RegistrationProblem, check_registration};
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
 use hearth_types::{
-    ACTIVATION_BALANCE_GWEI, ExecutionAddress, ForkVersion, OwnerAddress, OwnerNonce, SsvNetwork,
+    ACTIVATION_BALANCE_GWEI, ExecutionAddress, OwnerAddress, OwnerNonce, SsvNetwork,
     ValidatorPubkey,
 };
 
@@ -27,6 +26,7 @@ use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query, check_c
 use super::duties::{DutiesError, connect, read_duties};
 use super::lido::DepositQueue;
 use super::review::Claims;
+use super::withdrawal::withdrawal_address;
 use crate::directory::DirectoryFile;
 
 /// The most validators that a friend's node follows. The owner can register any number.
@@ -407,78 +407,15 @@ fn is_paid(
     is_planned(first.withdrawal_credentials.as_bytes()) && queued_gwei >= ACTIVATION_BALANCE_GWEI
 }
 
-/// The last 20 bytes of the withdrawal credentials that a validator has, or will get from its
-/// first queued deposit with a valid signature.
-pub(super) fn withdrawal_address(
-    key: &ValidatorPubkey,
-    stakes: &[ValidatorStake],
-    pending: &[PendingDeposit],
-    genesis: ForkVersion,
-) -> Option<ExecutionAddress> {
-    let credentials = if let Some(stake) = stakes.iter().find(|stake| stake.pubkey == *key) {
-        stake.withdrawal_credentials
-    } else {
-        let first_valid = pending
-            .iter()
-            .find(|deposit| deposit.pubkey == *key && has_valid_signature(deposit, genesis))?;
-        first_valid.withdrawal_credentials
-    };
-
-    let address = credentials.as_bytes().last_chunk()?;
-    Some(ExecutionAddress::new(*address))
-}
-
-fn has_valid_signature(pending: &PendingDeposit, genesis: ForkVersion) -> bool {
-    let deposit = Deposit {
-        public_key: pending.pubkey.as_bytes().to_vec(),
-        withdrawal_credentials: pending.withdrawal_credentials.as_bytes().to_vec(),
-        amount: pending.amount,
-        signature: pending.signature.as_bytes().to_vec(),
-    };
-    deposit.is_signed(genesis)
-}
-
 fn created_validators(stakes: &[ValidatorStake]) -> CreatedValidators {
     stakes.iter().map(|stake| (stake.pubkey, stake.waiting)).collect()
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
     use hearth_api::stake::{RequestStage, StakeKind};
 
     use super::*;
-
-    /// A queued deposit of 1 ETH, always for the same validator.
-    pub(crate) fn queued_deposit(to: ExecutionAddress, signed_for: ForkVersion) -> PendingDeposit {
-        let key = hearth_crypto::SecretKey::from_bytes(&[9; 32]).unwrap();
-        let pubkey = ValidatorPubkey::new(key.public_key().to_bytes());
-        let credentials = hearth_obol::cluster::withdrawal_credentials(&to, false);
-        let amount = hearth_types::Gwei::new(1_000_000_000);
-        let message =
-            hearth_types::DepositMessage { pubkey, withdrawal_credentials: credentials, amount };
-        PendingDeposit {
-            pubkey,
-            withdrawal_credentials: hearth_types::Root::new(credentials),
-            amount,
-            signature: key.sign(&message.signing_root(signed_for)).to_bytes(),
-            slot: hearth_types::Slot::new(1),
-            place: 1,
-        }
-    }
-
-    #[test]
-    fn first_deposit_with_a_valid_signature_sets_the_address_while_it_waits() {
-        let genesis = ForkVersion::new([1; 4]);
-        let deposit = |to, signed_for| queued_deposit(ExecutionAddress::new([to; 20]), signed_for);
-        let queue =
-            [deposit(1, ForkVersion::new([2; 4])), deposit(2, genesis), deposit(3, genesis)];
-        let pubkey = queue[0].pubkey;
-        assert_eq!(
-            withdrawal_address(&pubkey, &[], &queue, genesis),
-            Some(ExecutionAddress::new([2; 20]))
-        );
-        assert_eq!(withdrawal_address(&pubkey, &[], &queue[..1], genesis), None);
-    }
 
     #[test]
     fn expected_payment_shortens_the_pause_to_an_epoch() {

@@ -14,8 +14,9 @@ use hearth_text::text;
 use hearth_types::explanation::Explain;
 use tokio::time::timeout;
 
+use super::order::ChangeOrder;
+use super::rules;
 use super::standing::{self, Agreement};
-use super::{ChangeOrder, rules};
 use crate::commands::chain::{Chain, ChainError, ChainSource, network_reader};
 use crate::commands::change_refusal::ChangeRefusal;
 use crate::commands::clearance::DoppelgangerCheck;
