@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use hearth_api::shared_stake::{SharedMember, SharedReceipt, SharedStakeView};
 use hearth_shared_stake::{Receipt, Rules};
-use hearth_types::{Root, Wei};
-use serde::{Deserialize, Serialize};
+use hearth_types::Wei;
 use tokio::time::timeout;
 
-use super::safe::{Blocks, SafeReader};
+use super::api_forms::{api_kind, api_transfer};
+use super::history_facts::{HeadFacts, Inclusion, UnfinalizedBlock};
+use super::safe::SafeReader;
 use super::session::Session;
-use super::view::{api_kind, api_transfer};
 
 /// How long one round of lookups may take. The round at the next block continues with the rest.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,43 +24,6 @@ const MAX_RECEIPTS: usize = 50;
 /// for display.
 const PAYOUT_BASE_GAS: u128 = 70_000;
 const PAYOUT_GAS_PER_MEMBER: u128 = 16_000;
-
-/// When an execution of the Safe happened, and in which transaction. It is stored, because clients
-/// prune old blocks.
-#[derive(Clone, Deserialize, PartialEq, Serialize)]
-pub(super) struct Inclusion {
-    /// The Safe's own hash of the execution.
-    hash: Root,
-    block: u64,
-    /// Whether the block was final at the lookup. Until then, a reorg can put another transaction
-    /// at its height.
-    is_final: bool,
-    at_ms: u64,
-    /// The hash of the Ethereum transaction.
-    transaction: Root,
-}
-
-impl Inclusion {
-    fn is_of(&self, receipt: &Receipt) -> bool {
-        self.hash == receipt.hash && self.block == receipt.block
-    }
-}
-
-/// Facts about the head of the chain, which are too short-lived to store.
-#[derive(Clone, Default)]
-pub(super) struct HeadFacts {
-    /// The blocks at which the last round of lookups ran.
-    read_at: Option<Blocks>,
-    gas_price: Option<Wei>,
-    awaiting_finality: Option<UnfinalizedBlock>,
-}
-
-/// The newest unfinalized block that has an execution or a member's payment.
-#[derive(Clone, Copy)]
-struct UnfinalizedBlock {
-    number: u64,
-    at_ms: u64,
-}
 
 /// The results of one round of lookups.
 pub(crate) struct Lookups {

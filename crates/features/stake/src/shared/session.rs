@@ -21,7 +21,7 @@ use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use super::exit_check::ExitCheck;
-use super::history::{HeadFacts, Inclusion};
+use super::history_facts::{HeadFacts, Inclusion};
 use super::safe::SafeRead;
 use crate::refusal::{Refusal, require};
 

@@ -21,9 +21,9 @@ use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 
+use super::api_forms::{api_transfer, display_name};
 use super::exit_check::ExitCheck;
 use super::session::Session;
-use super::view::{api_transfer, display_name};
 use crate::confirmation_hash::{ConfirmationHasher, Domain};
 use crate::deposit::abbreviate_address;
 

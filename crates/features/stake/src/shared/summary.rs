@@ -14,7 +14,7 @@ use hearth_shared_stake::{DUST, MAX_MEMBERS, Stake, ValidatorLifecycle};
 use hearth_text::{listed, text};
 use hearth_types::{MemberIndex, Wei};
 
-use super::view::display_name;
+use super::api_forms::display_name;
 
 pub(super) struct Summary {
     headline: String,

@@ -10,18 +10,18 @@ use std::collections::BTreeMap;
 use hearth_api::alerts::Severity;
 use hearth_api::shared_stake::{
     SharedKind, SharedMember, SharedObstacle, SharedObstacleKind, SharedOffer, SharedProposal,
-    SharedShortfall, SharedStakeView, SharedTransfer, UnknownTransaction,
+    SharedShortfall, SharedStakeView, UnknownTransaction,
 };
 use hearth_api::sheet::rounded_ether;
 use hearth_api::wallet::MIN_REQUEST_WEI;
 use hearth_shared_stake::{
-    Action, OpenProposal, ProposalKind, Recipient, RefundScope, Refusal as Rule, Request, Rules,
-    Shortfall,
+    Action, OpenProposal, ProposalKind, RefundScope, Refusal as Rule, Request, Rules, Shortfall,
 };
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{MemberIndex, Wei};
 
+use super::api_forms::api_kind;
 use super::session::Session;
 use super::sheet::title;
 use super::summary::{describe_obstacle, summarize};
@@ -48,34 +48,6 @@ const KINDS: [SharedKind; 11] = [
 /// Narrows an operator's number or a count of members to the type that the API uses.
 fn saturating_u8(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
-}
-
-/// A member's name, or their abbreviated wallet address if they have none.
-pub(super) fn display_name(member: &SharedMember) -> String {
-    member.name.clone().unwrap_or_else(|| abbreviate_address(&member.wallet))
-}
-
-pub(super) const fn api_kind(kind: ProposalKind) -> SharedKind {
-    match kind {
-        ProposalKind::Deposit => SharedKind::Deposit,
-        ProposalKind::Refund(RefundScope::All) => SharedKind::Refund,
-        ProposalKind::Refund(RefundScope::Excess) => SharedKind::RefundExcess,
-        ProposalKind::Payout => SharedKind::Payout,
-        ProposalKind::ForceExit => SharedKind::ForceExit,
-        ProposalKind::ReplaceWallet => SharedKind::ReplaceWallet,
-        ProposalKind::Release => SharedKind::Release,
-        ProposalKind::Cancel => SharedKind::Cancel,
-    }
-}
-
-pub(super) fn api_transfer(recipient: Recipient, members: &[SharedMember]) -> SharedTransfer {
-    SharedTransfer {
-        position: recipient.position,
-        name: members.get(recipient.position.as_usize()).map(display_name).unwrap_or_default(),
-        to: checksum_address(&recipient.to),
-        amount_wei: recipient.wei,
-        reserved: recipient.is_reserve,
-    }
 }
 
 impl Session {
