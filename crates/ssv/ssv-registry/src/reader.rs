@@ -4,6 +4,10 @@
 //! [`Reader`] sends those requests, stores the changes, and then looks for a *gap*: events that the
 //! execution client left out without reporting an error.
 //!
+//! There is one state in memory. It rests in the reader between scans, and the follower owns it
+//! during one. The [`Store`] has a copy on disk, which is loaded if the reader has no usable state,
+//! and updated each time the follower reaches another block.
+//!
 //! The reader's futures block while they check signatures and write to the database, so they need a
 //! thread of their own. If one is dropped early, the reader must be dropped too.
 
@@ -260,7 +264,7 @@ impl Reader {
         }
 
         self.restore();
-        let mut follower = self.follower();
+        let mut follower = self.move_state_to_follower();
         let outcome = Box::pin(self.scan(&mut follower, progress, accept)).await;
 
         // The state was moved into the follower. If `accept` failed, don't take it back, so that
@@ -308,7 +312,7 @@ impl Reader {
     }
 
     /// Moves the state into a new follower, and leaves an empty state in its place.
-    fn follower(&mut self) -> Follower {
+    fn move_state_to_follower(&mut self) -> Follower {
         let state = std::mem::replace(&mut self.chain.state, self.part.empty());
         let follower = Follower::new(self.chain.network, state).at_distance(self.distance);
         match self.part {
@@ -343,7 +347,7 @@ impl Reader {
         for _ in 0..MAX_PASSES {
             let (before, _) = follower.progress();
             follower.find_head_again();
-            self.drive(follower, &mut scanner, progress, &mut accept).await?;
+            self.run_pass(follower, &mut scanner, progress, &mut accept).await?;
 
             let (after, _) = follower.progress();
             let was_short = after.saturating_sub(before) <= FEW_BLOCKS;
@@ -357,7 +361,7 @@ impl Reader {
     }
 
     /// Runs one pass: sends the follower's requests until it's done, and stores its changes.
-    async fn drive(
+    async fn run_pass(
         &mut self,
         follower: &mut Follower,
         scanner: &mut LogScanner,
@@ -365,8 +369,11 @@ impl Reader {
         mut accept: impl FnMut(Applied<'_>) -> Result<(), RegistryError>,
     ) -> Result<(), RegistryError> {
         let mut shown = ShownProgress::default();
-        let mut received = Vec::new();
         let mut pauses = Pauses::default();
+        // The follower only applies logs after its next request, which confirms the last block of
+        // their range. They wait here until then.
+        let mut pending_logs = Vec::new();
+
         while let Some(request) = follower.request() {
             if let Some(pause) = pauses.before(request, Instant::now()) {
                 sleep(pause).await;
@@ -378,62 +385,75 @@ impl Reader {
                 return Err(RegistryError::Interrupted);
             }
 
-            // If the stored part couldn't be loaded earlier, try again. If it's ahead of this scan,
-            // continue from there.
-            if matches!(request, Request::Logs { .. })
-                && let Some(saved) = self.store.recover(follower.state())
-            {
-                self.newest_time = saved.newest_time;
-                self.chain.state = saved.state;
-                *follower = self.follower();
+            let is_log_request = matches!(request, Request::Logs { .. });
+            if is_log_request && self.skip_ahead_to_stored_state(follower) {
                 continue;
             }
 
             let began = Instant::now();
-            let before = follower.state().position();
+            let position_before = follower.state().position();
             let logs = advance(&self.chain.client, scanner, follower, request).await?;
-            // Hold on to the logs. The follower applies them after the next request, which confirms
-            // the last block of their range.
-            if matches!(request, Request::Logs { .. }) {
-                received = logs;
+            if is_log_request {
+                pending_logs = logs;
             }
 
             let (done, all) = follower.progress();
-            let percent =
-                (all.saturating_sub(done) > FEW_BLOCKS).then(|| done.saturating_mul(100) / all);
-            let position = follower.state().position();
-            if position != before {
-                // A state without operators lacks the oldest events. Don't store it, because the
-                // stored state or another client may have them.
-                let is_usable = !follower.state().operators().is_empty();
-                let rows = if is_usable { follower.take_rows() } else { Vec::new() };
-                let block = position.map_or(0, |block| block.number);
-                let logs = std::mem::take(&mut received);
-                accept(Applied {
-                    rows: &rows,
-                    logs,
-                    block,
-                    last_interruption: self.last_interruption(),
-                    percent,
-                })?;
-
-                if rows.iter().any(|row| !row.interrupted.is_empty()) {
-                    self.store.note_interruption(block);
-                }
-                // Without a position, the follower is starting over from the first block.
-                if position.is_none() {
-                    self.store.begin_again();
-                } else if is_usable {
-                    self.save(follower, rows);
-                }
+            let percent = percent_of_long_scan(done, all);
+            if follower.state().position() != position_before {
+                let logs = std::mem::take(&mut pending_logs);
+                self.accept_and_store(follower, logs, percent, &mut accept)?;
             }
 
+            // Only a node's long scans are logged and slowed down.
             if self.pace == Pace::Node && percent.is_some() {
                 if let Some(percent) = shown.next(done, all) {
                     tracing::info!(percent, "reading events of SSV Network");
                 }
                 pauses.record(request, began, Instant::now());
             }
+        }
+        Ok(())
+    }
+
+    /// Retries loading the stored state, if that failed earlier. If it's ahead of this scan,
+    /// replaces `follower` with one that continues from there, and returns `true`.
+    fn skip_ahead_to_stored_state(&mut self, follower: &mut Follower) -> bool {
+        let Some(saved) = self.store.recover(follower.state()) else { return false };
+
+        self.newest_time = saved.newest_time;
+        self.chain.state = saved.state;
+        *follower = self.move_state_to_follower();
+        true
+    }
+
+    /// Shows `accept` the blocks that the follower has just applied or reverted, and then stores
+    /// their changes. Stores nothing if `accept` fails.
+    fn accept_and_store(
+        &mut self,
+        follower: &mut Follower,
+        logs: Vec<ContractLog>,
+        percent: Option<u64>,
+        accept: impl FnOnce(Applied<'_>) -> Result<(), RegistryError>,
+    ) -> Result<(), RegistryError> {
+        let position = follower.state().position();
+        let block = position.map_or(0, |block| block.number);
+
+        // A state without operators lacks the oldest events. Don't store it, because the stored
+        // state or another client may have them.
+        let is_usable = !follower.state().operators().is_empty();
+        let rows = if is_usable { follower.take_rows() } else { Vec::new() };
+
+        let last_interruption = self.last_interruption();
+        accept(Applied { rows: &rows, logs, block, last_interruption, percent })?;
+
+        if rows.iter().any(|row| !row.interrupted.is_empty()) {
+            self.store.note_interruption(block);
+        }
+        // Without a position, the follower is starting over from the first block.
+        if position.is_none() {
+            self.store.begin_again();
+        } else if is_usable {
+            self.save(follower, rows);
         }
         Ok(())
     }
@@ -452,6 +472,14 @@ impl Reader {
         self.verdict = GapVerdict::Unchecked;
         self.store.replace_unless_unread(&self.chain.state, None);
     }
+}
+
+/// The percentage of a scan's blocks that has been read, or `None` if only a few are left.
+fn percent_of_long_scan(done: u64, all: u64) -> Option<u64> {
+    if all.saturating_sub(done) <= FEW_BLOCKS {
+        return None;
+    }
+    Some(done.saturating_mul(100) / all)
 }
 
 /// Whether the chain has moved on by more than [`MAX_LAG`] blocks since this state's last block was
