@@ -20,7 +20,8 @@ use hearth_signer::folder::{
 };
 use hearth_slashing::{Form, ImportOptions, Interchange, OpenError, SlashingDb, StorageError};
 use hearth_slashing_data::{
-    ClusterKeys, Coverage, SlashingDataError, check_reach, first_in_the_future_of, read_sources,
+    ClusterKeys, Coverage, SlashingDataError, check_not_in_future, network_import_horizon,
+    read_sources,
 };
 use hearth_text::text;
 use hearth_types::{LockHash, Network, OperatorIndex};
@@ -357,8 +358,8 @@ fn read_histories(
         }
 
         let chain = interchange.metadata.genesis_validators_root;
-        let future_start = network.and_then(|network| first_in_the_future_of(network, chain));
-        check_reach(&interchange, future_start)?;
+        let future_start = network.and_then(|network| network_import_horizon(network, chain));
+        check_not_in_future(&interchange, future_start)?;
         if expected_chain.is_none() {
             warnings.push(text!("import.unknownChain", path = path.display(), chain));
         }

@@ -16,8 +16,8 @@ use hearth_files::write::replace_private;
 use hearth_home::draft::Unwritable;
 use hearth_slashing::{ImportError, Interchange};
 use hearth_slashing_data::{
-    ClusterKeys, Coverage, SlashingDataError, check_chain, check_reach, first_in_the_future,
-    first_in_the_future_of, read_sources,
+    ClusterKeys, Coverage, SlashingDataError, check_chain, check_not_in_future, import_horizon,
+    network_import_horizon, read_sources,
 };
 use hearth_types::{ChainSpec, Network, Root, UnixMillis, ValidatorPubkey};
 
@@ -81,12 +81,12 @@ impl OldHistory {
 
         file.data.retain(|history| validators.contains(&history.pubkey));
         if file.data.is_empty() {
-            return Err(SlashingDataError::Strange(path.to_owned()));
+            return Err(SlashingDataError::NoClusterValidator(path.to_owned()));
         }
 
         let chain = file.metadata.genesis_validators_root;
         check_chain(path, chain, network.genesis_validators_root())?;
-        check_reach(&file, first_in_the_future_of(network, chain))?;
+        check_not_in_future(&file, network_import_horizon(network, chain))?;
         Ok(Self(file.to_minimal()))
     }
 
@@ -142,11 +142,11 @@ impl OldHistory {
 
         let file = match hearth_slashing_data::read(std::slice::from_ref(&path), keys, None) {
             // The export of a node that has signed nothing is empty.
-            Err(SlashingDataError::Strange(_)) => return Ok(None),
+            Err(SlashingDataError::NoClusterValidator(_)) => return Ok(None),
             file => file?,
         };
 
         check_chain(&path, file.chain(), Some(spec.genesis_validators_root))?;
-        Ok(Some(file.within(Some(first_in_the_future(spec, now)))?.to_minimal()))
+        Ok(Some(file.checked_interchange(Some(import_horizon(spec, now)))?.to_minimal()))
     }
 }

@@ -50,7 +50,7 @@ pub enum SlashingDataError {
     /// The file is a keystore.
     Keystore(PathBuf),
     /// The file contains no validator of this cluster.
-    Strange(PathBuf),
+    NoClusterValidator(PathBuf),
     /// A folder or a database has no history of the validators.
     NothingFound(PathBuf),
     /// The export should use key shares' public keys, but no validator has a known key share.
@@ -118,7 +118,7 @@ impl Explain for SlashingDataError {
                 text!("oldHistory.keystore.cause", path = path.display()),
                 text!("oldHistory.keystore.remedy"),
             ),
-            Self::Strange(path) => Explanation::new(
+            Self::NoClusterValidator(path) => Explanation::new(
                 text!("slashingDataError.strange.cause", path = path.display()),
                 text!("slashingDataError.strange.remedy", wait = text!("oldHistory.wait")),
             ),
@@ -155,8 +155,8 @@ impl Explain for SlashingDataError {
 
 impl SlashingDataError {
     /// Builds the error for files that have none of the cluster's validators. It names the first.
-    pub(crate) fn strange(paths: &[PathBuf]) -> Self {
-        Self::Strange(paths.first().cloned().unwrap_or_default())
+    pub(crate) fn no_cluster_validator(paths: &[PathBuf]) -> Self {
+        Self::NoClusterValidator(paths.first().cloned().unwrap_or_default())
     }
 }
 
@@ -176,7 +176,7 @@ impl From<SlashingDataError> for UiError {
             | SlashingDataError::Database { .. }
             | SlashingDataError::Archive(_)
             | SlashingDataError::Keystore(_)
-            | SlashingDataError::Strange(_)
+            | SlashingDataError::NoClusterValidator(_)
             | SlashingDataError::NothingFound(_)
             | SlashingDataError::NoChain { .. }
             | SlashingDataError::OtherChain { .. }

@@ -1,4 +1,6 @@
 //! Summary, export and import (EIP-3076) of the signing history.
+//!
+//! An import rejects signatures from the future, which begins at the [`Horizon`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -20,16 +22,15 @@ use crate::coverage::Coverage;
 use crate::error::SlashingDataError;
 use crate::sources::read_sources;
 
-/// Rejects a history with signatures at or after `limit`. Importing it would keep the validators
+/// Rejects a history with signatures at or after `horizon`. Importing it would keep the validators
 /// from signing until then.
-pub fn check_reach(
+pub fn check_not_in_future(
     interchange: &Interchange,
-    limit: Option<Horizon>,
+    horizon: Option<Horizon>,
 ) -> Result<(), SlashingDataError> {
-    let Some(limit) = limit else { return Ok(()) };
-    let Horizon { epoch: limit, begins, epoch_ms } = limit;
-    let beyond = interchange.validators_beyond(limit);
-    if beyond.is_empty() {
+    let Some(Horizon { epoch: limit, begins, epoch_ms }) = horizon else { return Ok(()) };
+    let affected = interchange.validators_beyond(limit);
+    if affected.is_empty() {
         return Ok(());
     }
 
@@ -40,24 +41,32 @@ pub fn check_reach(
             .signed_blocks
             .iter()
             .map(|block| Epoch::new(block.slot.get() / slots_per_epoch));
-        let votes =
-            history.signed_attestations.iter().map(|vote| vote.source_epoch.max(vote.target_epoch));
-        blocks.chain(votes)
+        let attestations = history
+            .signed_attestations
+            .iter()
+            .map(|attestation| attestation.source_epoch.max(attestation.target_epoch));
+        blocks.chain(attestations)
     });
-    let until = epochs.max().unwrap_or_default();
-    let epochs = until.next().get().saturating_sub(limit.epoch().get());
-    let again = clock::format_date(begins.saturating_add(epochs.saturating_mul(epoch_ms)));
-    Err(SlashingDataError::Beyond { again, until, from: limit.epoch(), count: beyond.len() })
+    let last_epoch = epochs.max().unwrap_or_default();
+    let blocked_epochs = last_epoch.next().get().saturating_sub(limit.epoch().get());
+    let resumes_at = begins.saturating_add(blocked_epochs.saturating_mul(epoch_ms));
+
+    Err(SlashingDataError::Beyond {
+        again: clock::format_date(resumes_at),
+        until: last_epoch,
+        from: limit.epoch(),
+        count: affected.len(),
+    })
 }
 
 /// A signing history to import, reduced to this cluster's validators under their own public keys.
 #[derive(Clone, Debug)]
-pub struct Foreign {
+pub struct HistoryToImport {
     interchange: Interchange,
     /// The cluster's validators that the history doesn't mention.
-    silent: Vec<ValidatorPubkey>,
+    validators_without_history: Vec<ValidatorPubkey>,
     /// How many of its entries belonged to other validators.
-    unknown: usize,
+    other_validator_count: usize,
 }
 
 /// Reads the history of a cluster, as [`read_sources`] does. Blocks.
@@ -65,60 +74,70 @@ pub fn read(
     paths: &[PathBuf],
     keys: &ClusterKeys,
     chain: Option<Root>,
-) -> Result<Foreign, SlashingDataError> {
+) -> Result<HistoryToImport, SlashingDataError> {
     let mut interchange = read_sources(paths, &keys.all(), chain)?;
-    let (ours, unknown) = keys.ours(interchange.data);
+    let (ours, other_validator_count) = keys.ours(interchange.data);
     if ours.is_empty() {
-        return Err(SlashingDataError::strange(paths));
+        return Err(SlashingDataError::no_cluster_validator(paths));
     }
+
     let named: BTreeSet<ValidatorPubkey> = ours.iter().map(|history| history.pubkey).collect();
     interchange.data = ours;
-    let silent = keys.groups().filter(|validator| !named.contains(validator)).collect();
-    Ok(Foreign { interchange, silent, unknown })
+    let validators_without_history =
+        keys.groups().filter(|validator| !named.contains(validator)).collect();
+    Ok(HistoryToImport { interchange, validators_without_history, other_validator_count })
 }
 
-impl Foreign {
+impl HistoryToImport {
     /// Genesis validators root of its chain.
-    pub const fn chain(&self) -> hearth_types::Root {
+    pub const fn chain(&self) -> Root {
         self.interchange.metadata.genesis_validators_root
     }
 
     /// Assesses how well it protects each of the cluster's validators.
     pub(crate) fn coverage(&self) -> Coverage {
         let named = self.interchange.data.iter().map(|history| history.pubkey);
-        Coverage::assess(&self.interchange, named.chain(self.silent.iter().copied()))
+        Coverage::assess(
+            &self.interchange,
+            named.chain(self.validators_without_history.iter().copied()),
+        )
     }
 
-    /// Returns the history to import, unless it has signatures at or after `limit`.
-    pub fn within(&self, limit: Option<Horizon>) -> Result<&Interchange, SlashingDataError> {
-        check_reach(&self.interchange, limit).map(|()| &self.interchange)
+    /// Returns the history to import, unless it has signatures at or after `horizon`.
+    pub fn checked_interchange(
+        &self,
+        horizon: Option<Horizon>,
+    ) -> Result<&Interchange, SlashingDataError> {
+        check_not_in_future(&self.interchange, horizon).map(|()| &self.interchange)
     }
 
     /// Imports the history into `record`, or only previews the result if not `confirmed`. Rejects
-    /// signatures at or after `limit`.
-    pub(crate) fn add_to(
+    /// signatures at or after `horizon`.
+    pub(crate) fn import_into(
         &self,
         record: &mut SlashingDb,
-        limit: Option<Horizon>,
+        horizon: Option<Horizon>,
         confirmed: bool,
     ) -> Result<SlashingImportReply, SlashingDataError> {
-        Ok(self.effect(record.import_watermarks(self.within(limit)?, confirmed)?, confirmed))
+        let interchange = self.checked_interchange(horizon)?;
+        let summary = record.import_watermarks(interchange, confirmed)?;
+        Ok(self.build_reply(summary, confirmed))
     }
 
     /// Builds the reply that shows the user what the import changed, or would change.
-    pub fn effect(&self, summary: ImportSummary, confirmed: bool) -> SlashingImportReply {
+    pub fn build_reply(&self, summary: ImportSummary, confirmed: bool) -> SlashingImportReply {
         let validators =
             summary.validators.into_iter().map(|(pubkey, history)| ImportedValidator {
                 pubkey,
-                before: reach(history.before),
-                after: reach(history.after),
-                slashable: few(history.slashable),
+                before: latest_signed(history.before),
+                after: latest_signed(history.after),
+                slashable: saturating_u32(history.slashable),
             });
         SlashingImportReply {
             imported: confirmed,
             validators: validators.collect(),
-            silent: few(self.silent.len()),
-            unknown_validators: few(self.unknown),
+            silent: saturating_u32(self.validators_without_history.len()),
+            unknown_validators: saturating_u32(self.other_validator_count),
             ..SlashingImportReply::default()
         }
     }
@@ -145,14 +164,14 @@ impl Horizon {
 }
 
 /// Returns the horizon for an import at the time `now`.
-pub fn first_in_the_future(spec: &ChainSpec, now: UnixMillis) -> Horizon {
+pub fn import_horizon(spec: &ChainSpec, now: UnixMillis) -> Horizon {
     let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
     Horizon::at_epoch(spec, epoch.saturating_add(AHEAD_EPOCHS))
 }
 
-/// Like [`first_in_the_future`], for a public network without a running node. Returns `None` for
+/// Like [`import_horizon`], for a public network without a running node. Returns `None` for
 /// other networks, whose slot times are unknown.
-pub fn first_in_the_future_of(network: &Network, chain: Root) -> Option<Horizon> {
+pub fn network_import_horizon(network: &Network, chain: Root) -> Option<Horizon> {
     network.genesis_validators_root()?;
     let genesis = UnixMillis::new(network.genesis_time_s.saturating_mul(1_000));
 
@@ -165,17 +184,17 @@ pub fn first_in_the_future_of(network: &Network, chain: Root) -> Option<Horizon>
     let forks = ForkSchedule::new(vec![fork], Epoch::FAR_FUTURE).ok()?;
     let (slot_ms, slots_per_epoch) = network.pace();
     let spec = ChainSpec::new(genesis, chain, slot_ms, slots_per_epoch, forks).ok()?;
-    Some(first_in_the_future(&spec, clock::now()))
+    Some(import_horizon(&spec, clock::now()))
 }
 
 /// Builds the summary of a signing history whose database is at `path`.
 pub fn summarize(validators: BTreeMap<ValidatorPubkey, Overview>, path: &Path) -> SlashingReply {
-    let summed = validators.into_iter().map(|(pubkey, overview)| RecordedValidator {
+    let recorded = validators.into_iter().map(|(pubkey, overview)| RecordedValidator {
         pubkey,
-        reach: reach(overview.extent),
+        reach: latest_signed(overview.extent),
         entries: overview.entries,
     });
-    SlashingReply { validators: summed.collect(), bytes: bytes_of(path) }
+    SlashingReply { validators: recorded.collect(), bytes: database_bytes(path) }
 }
 
 /// Exports the signing history under the validators' own public keys: all of it if `complete`, and
@@ -219,13 +238,13 @@ pub fn write(
     create_atomically(path, &json, 0o600)?;
     Ok(SlashingExportReply {
         path: path.display().to_string(),
-        validators: few(interchange.data.len()),
+        validators: saturating_u32(interchange.data.len()),
         bytes: json.len() as u64,
     })
 }
 
 /// Converts a history's latest attestation and block to the API's type.
-const fn reach(extent: Extent) -> RecordReach {
+const fn latest_signed(extent: Extent) -> RecordReach {
     let (source, target) = match extent.vote {
         Some(vote) => (Some(vote.source), Some(vote.target)),
         None => (None, None),
@@ -233,13 +252,12 @@ const fn reach(extent: Extent) -> RecordReach {
     RecordReach { source, target, block: extent.block }
 }
 
-/// Converts a count to `u32`, saturating.
-fn few(count: usize) -> u32 {
+fn saturating_u32(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
 /// Size of the database and its write-ahead log.
-fn bytes_of(path: &Path) -> u64 {
+fn database_bytes(path: &Path) -> u64 {
     let mut log = path.as_os_str().to_owned();
     log.push("-wal");
     [path, Path::new(&log)]
@@ -261,7 +279,7 @@ mod tests {
 
     use super::*;
 
-    fn read(path: &Path, keys: &ClusterKeys) -> Result<Foreign, SlashingDataError> {
+    fn read(path: &Path, keys: &ClusterKeys) -> Result<HistoryToImport, SlashingDataError> {
         super::read(&[path.to_owned()], keys, None)
     }
 
@@ -307,18 +325,20 @@ mod tests {
         let mut record = SlashingDb::in_memory(CHAIN).unwrap();
         let read_in = |data| read(&file(&folder, data), &keys()).unwrap();
         let new = read_in(vec![history(SHARE, 5, 50), history(UNKNOWN, 9, 9)]);
-        let rehearsed = new.add_to(&mut record, None, false).unwrap();
+        let rehearsed = new.import_into(&mut record, None, false).unwrap();
         assert_eq!(record.overview().unwrap(), BTreeMap::new(), "a preview changes nothing");
-        let imported = new.add_to(&mut record, None, true).unwrap();
+        let imported = new.import_into(&mut record, None, true).unwrap();
         assert_eq!(SlashingImportReply { imported: true, ..rehearsed }, imported);
         let [validator] = imported.validators[..] else { panic!("{imported:?}") };
         assert_eq!((validator.pubkey, validator.before), (GROUP, RecordReach::default()));
         assert_eq!(validator.after, reach(5, 50));
         assert_eq!((imported.raised(), imported.silent, imported.unknown_validators), (1, 1, 1));
 
-        let older = read_in(vec![history(GROUP, 3, 60)]).add_to(&mut record, None, true).unwrap();
+        let older =
+            read_in(vec![history(GROUP, 3, 60)]).import_into(&mut record, None, true).unwrap();
         assert_eq!(older.validators[0].after, reach(5, 60), "each maximum counts separately");
-        let same = read_in(vec![history(GROUP, 2, 10)]).add_to(&mut record, None, true).unwrap();
+        let same =
+            read_in(vec![history(GROUP, 2, 10)]).import_into(&mut record, None, true).unwrap();
         assert_eq!((same.raised(), same.validators[0].after), (0, reach(5, 60)));
 
         let exported =
@@ -349,7 +369,7 @@ mod tests {
         let limit = Horizon::at_epoch(&chain_spec(ForkName::Electra, 32), Epoch::new(100));
         for data in [vec![history(GROUP, 101, 1)], vec![history(OTHER_GROUP, 5, 3_200)]] {
             let ahead = read(&file(&folder, data), &keys()).unwrap();
-            let refused = ahead.add_to(&mut record, Some(limit), true).unwrap_err();
+            let refused = ahead.import_into(&mut record, Some(limit), true).unwrap_err();
             assert!(matches!(refused, SlashingDataError::Beyond { count: 1, .. }), "{refused}");
             assert!(refused.to_string().contains("from signing until "), "{refused}");
         }
@@ -357,16 +377,16 @@ mod tests {
         let other = Interchange::new(Root::new([8; 32]), vec![history(GROUP, 5, 5)]);
         other.write(std::fs::File::create(&other_chain).unwrap()).unwrap();
         let refused =
-            read(&other_chain, &keys()).unwrap().add_to(&mut record, None, true).unwrap_err();
+            read(&other_chain, &keys()).unwrap().import_into(&mut record, None, true).unwrap_err();
         assert_eq!(UiError::from(refused).code, ErrorCode::FileRefused);
         assert_eq!(record.overview().unwrap(), BTreeMap::new());
 
         let garbage = folder.path().join("garbage.json");
         std::fs::write(&garbage, "{").unwrap();
-        let strange = file(&folder, vec![history(UNKNOWN, 1, 1)]);
+        let of_other_validators = file(&folder, vec![history(UNKNOWN, 1, 1)]);
         for (path, code) in [
             (garbage.as_path(), ErrorCode::FileRefused),
-            (&strange, ErrorCode::FileRefused),
+            (&of_other_validators, ErrorCode::FileRefused),
             (tempfile::tempdir().unwrap().path(), ErrorCode::FileRefused),
             (Path::new("/absent/file"), ErrorCode::Unreadable),
         ] {

@@ -31,8 +31,8 @@ pub use cluster_keys::ClusterKeys;
 pub use coverage::{Coverage, stale_since};
 pub use error::{SlashingDataError, check_chain};
 pub use interchange::{
-    Foreign, Horizon, check_reach, first_in_the_future, first_in_the_future_of, read, rename,
-    summarize, write,
+    HistoryToImport, Horizon, check_not_in_future, import_horizon, network_import_horizon, read,
+    rename, summarize, write,
 };
 pub use running::{HistoryAccess, RunnerReply, RunningHistory};
 pub use sources::{

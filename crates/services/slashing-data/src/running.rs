@@ -21,7 +21,7 @@ use hearth_slashing::{ImportSummary, Interchange, Overview};
 use hearth_types::{ChainSpec, ValidatorPubkey};
 
 use crate::cluster_keys::ClusterKeys;
-use crate::interchange::{first_in_the_future, read, rename, summarize, write};
+use crate::interchange::{import_horizon, read, rename, summarize, write};
 
 /// Reply of a runner. The request is sent when the future is first polled.
 pub type RunnerReply<'a, T> = BoxFuture<'a, Result<T, UiError>>;
@@ -94,13 +94,14 @@ impl RunningHistory {
         let paths = request.paths().map(absolute).collect::<Result<Vec<_>, _>>()?;
         let keys = self.runner.keys().await?;
         let chain = self.spec.genesis_validators_root;
-        let foreign = run_blocking(move || read(&paths, &keys, Some(chain))).await?;
-        let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
+        let to_import = run_blocking(move || read(&paths, &keys, Some(chain))).await?;
+        let file =
+            to_import.checked_interchange(Some(import_horizon(&self.spec, clock::now())))?.clone();
 
         let summary = self.between_duties(self.runner.import(file, request.confirmed)).await?;
-        let mut coverage = foreign.coverage();
+        let mut coverage = to_import.coverage();
         coverage.ask_at(beacon_nodes).await;
-        Ok(coverage.describe(foreign.effect(summary, request.confirmed)))
+        Ok(coverage.describe(to_import.build_reply(summary, request.confirmed)))
     }
 
     /// Resumes signing, at the owner's request, after a slashing or signatures from elsewhere

@@ -87,7 +87,7 @@ pub fn read_sources(
         }
     }
 
-    joined.ok_or_else(|| SlashingDataError::strange(paths))
+    joined.ok_or_else(|| SlashingDataError::no_cluster_validator(paths))
 }
 
 /// Reads one interchange file, without checking which validators it has. Blocks.

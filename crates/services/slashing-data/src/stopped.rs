@@ -15,7 +15,7 @@ use thiserror::Error;
 
 use crate::cluster_keys::ClusterKeys;
 use crate::error::SlashingDataError;
-use crate::interchange::{self, first_in_the_future_of};
+use crate::interchange::{self, network_import_horizon};
 
 /// Signing history of a stopped node.
 #[derive(Debug)]
@@ -123,7 +123,7 @@ impl StoppedNode {
         };
         // Check the chain, because the node wouldn't start with another chain's history.
         let expected = network.as_ref().and_then(Network::genesis_validators_root);
-        let foreign = interchange::read(
+        let to_import = interchange::read(
             &Vec::from_iter(request.paths().map(PathBuf::from)),
             &self.keys,
             expected,
@@ -133,15 +133,15 @@ impl StoppedNode {
         let existing = SlashingDb::open_existing(&self.database)?;
         let mut db = match existing {
             Some(db) => db,
-            None if request.confirmed => SlashingDb::open(&self.database, foreign.chain())?,
-            None => SlashingDb::in_memory(foreign.chain())?,
+            None if request.confirmed => SlashingDb::open(&self.database, to_import.chain())?,
+            None => SlashingDb::in_memory(to_import.chain())?,
         };
 
         let limit =
-            network.as_ref().and_then(|network| first_in_the_future_of(network, foreign.chain()));
-        let effect = foreign.add_to(&mut db, limit, request.confirmed)?;
+            network.as_ref().and_then(|network| network_import_horizon(network, to_import.chain()));
+        let effect = to_import.import_into(&mut db, limit, request.confirmed)?;
 
-        let mut coverage = foreign.coverage();
+        let mut coverage = to_import.coverage();
         coverage.ask_at(beacon_nodes).await;
         Ok(coverage.describe(effect))
     }

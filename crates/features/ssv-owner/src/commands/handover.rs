@@ -18,7 +18,7 @@ use hearth_home::clock;
 use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_slashing::Interchange;
 use hearth_slashing_data::{
-    Coverage, SlashingDataError, check_reach, first_in_the_future, read_sources,
+    Coverage, SlashingDataError, check_not_in_future, import_horizon, read_sources,
 };
 use hearth_text::{joined, text};
 use hearth_types::explanation::{Explain, Explanation};
@@ -216,7 +216,10 @@ fn read_history(paths: &[PathBuf], report: &DutyReport) -> Result<Interchange, S
     let wanted = Vec::from_iter(validators.iter().map(|duties| duties.validator));
     let mut history = read_sources(paths, &wanted, Some(spec.genesis_validators_root))?;
     history.data.retain(|signed| validators.iter().any(|duties| duties.validator == signed.pubkey));
-    check_reach(&history, Some(first_in_the_future(spec, spec.slot_start(spec.first_slot(*now)))))?;
+    check_not_in_future(
+        &history,
+        Some(import_horizon(spec, spec.slot_start(spec.first_slot(*now)))),
+    )?;
     Ok(history)
 }
 

@@ -14,7 +14,9 @@ use hearth_home::draft::Unwritable;
 use hearth_model::slashing::RecordReach;
 use hearth_obol::cluster::UsableLock;
 use hearth_slashing::{Interchange, SigningHistory};
-use hearth_slashing_data::{SlashingDataError, check_reach, first_in_the_future_of, stale_since};
+use hearth_slashing_data::{
+    SlashingDataError, check_not_in_future, network_import_horizon, stale_since,
+};
 use hearth_types::{Network, Root, ShareIndex, ValidatorPubkey};
 use thiserror::Error;
 
@@ -258,7 +260,7 @@ fn read_existing(
 /// Rejects entries in the future. The current epoch is only known on a public network.
 fn check_past(history: &Interchange, network: Option<&Network>) -> Result<(), SlashingDataError> {
     let chain = history.metadata.genesis_validators_root;
-    check_reach(history, network.and_then(|network| first_in_the_future_of(network, chain)))
+    check_not_in_future(history, network.and_then(|network| network_import_horizon(network, chain)))
 }
 
 /// Maps each validator to its watermarks. `minimal` must have one entry per validator.

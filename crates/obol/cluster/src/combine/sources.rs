@@ -125,7 +125,7 @@ impl Reader {
         };
 
         self.source(path, file, evidence)?
-            .ok_or_else(|| SlashingDataError::Strange(path.to_owned()).into())
+            .ok_or_else(|| SlashingDataError::NoClusterValidator(path.to_owned()).into())
     }
 
     /// Reads the exported file and the node's database in the folder of `operator`. If either is
