@@ -21,7 +21,7 @@ export function alertTitle(
   return affected === undefined ? title : t("alert.titleOf", { cluster: affected.name, title });
 }
 
-/** Whether an alert counts toward its cluster's health. This must match `Alert::is_open` in hearth-api. */
+/** Whether an alert counts toward its cluster's health. */
 export function isOpen({ severity, rests, recovering_since_ms, resolved_ms }: Alert): boolean {
   if ((resolved_ms ?? recovering_since_ms) !== null) return false;
 

@@ -8,7 +8,7 @@ import type { DutyMark, DutyRecord, Mark, PayloadOnChain } from "$api";
 
 /**
  * Whether the duty was done for the validator at this position, or `null` if that isn't known yet. The chain's result
- * wins once there is one. This must match `DutyRecord::was_done` in hearth-api.
+ * wins once there is one.
  */
 export function wasDone({ outcome, on_chain }: DutyRecord, position: number): boolean | null {
   if (outcome.kind === "waiting") return null;
@@ -40,7 +40,7 @@ export function worstDelay(duty: DutyRecord, validator: string | null = null): n
   return known.length === 0 ? null : Math.max(...known);
 }
 
-/** Result of a duty, for one validator or for all. Same rule as `DutyRecord::mark` of hearth-api. */
+/** Result of a duty, for one validator or for all. */
 export function markOf(duty: DutyRecord, validator: string | null = null): Mark {
   const results = positions(duty, validator).map((position) => wasDone(duty, position));
   if (results.includes(null)) return "waiting";

@@ -1,6 +1,6 @@
 // Helpers for the execution and consensus clients that Hearth can install and run for the user.
 
-import type { ClientsStage, ClientsView, NodeView } from "$api";
+import { CLIENTS_ON_THE_WAY, type ClientsStage, type ClientsView, type NodeView } from "$api";
 
 import type { Route } from "../lib/router";
 
@@ -21,7 +21,7 @@ export function clientsOf(view: NodeView | null): ClientsView | null {
 
 /** Whether the clients are still being installed or synced, which needs no action from the user. */
 export function isOnTheWay(clients: ClientsView | null): boolean {
-  return CLIENTS_STEPS.some((step) => step !== "ready" && step === clients?.stage);
+  return clients !== null && CLIENTS_ON_THE_WAY.includes(clients.stage);
 }
 
 /** Trims the values of form fields, and drops the empty ones. */

@@ -1,33 +1,30 @@
-/** Currency in which a network stakes. */
-type Currency = {
-  name: string;
-  /** How many beacon chain Gwei make one unit of this currency. */
-  gwei: bigint;
-};
+import { ETHER, PUBLIC_NETWORKS, type Coin } from "$api";
 
-const ETH: Currency = { name: "ETH", gwei: 1_000_000_000n };
-/** Source: docs.gnosischain.com, "Staking amount 32 mGNO (equivalent to 1 GNO)". */
-const GNO: Currency = { name: "GNO", gwei: 32_000_000_000n };
-const CURRENCIES = new Map([
-  ["gnosis", GNO],
-  ["chiado", GNO],
-]);
+/** The currency in which a network stakes. */
+function coinOf(network: string): Coin {
+  return PUBLIC_NETWORKS.find(({ name }) => name === network)?.coin ?? ETHER;
+}
+
+export function holdsRealMoney(network: string): boolean {
+  return PUBLIC_NETWORKS.some(({ name, test }) => name === network && !test);
+}
 
 /** Enough decimals for a single Gwei of each currency. */
 const DECIMALS = 14;
 
 /** Formats beacon chain Gwei as an exact amount in the network's currency, such as "32 ETH". */
 export function amountIn(network: string, gwei: string): string {
-  const { name, gwei: gweiPerUnit } = CURRENCIES.get(network) ?? ETH;
+  const coin = coinOf(network);
+  const gweiPerUnit = BigInt(coin.gwei);
   const amount = BigInt(gwei);
   const rest = ((amount % gweiPerUnit) * 10n ** BigInt(DECIMALS)) / gweiPerUnit;
   const decimals = rest.toString().padStart(DECIMALS, "0").replace(/0+$/, "");
-  return `${amount / gweiPerUnit}${decimals === "" ? "" : `.${decimals}`} ${name}`;
+  return `${amount / gweiPerUnit}${decimals === "" ? "" : `.${decimals}`} ${coin.symbol}`;
 }
 
 /** Name of the currency in which a network stakes. */
 export function unitOf(network: string): string {
-  return (CURRENCIES.get(network) ?? ETH).name;
+  return coinOf(network).symbol;
 }
 
 /**
@@ -40,7 +37,7 @@ export function unitOf(network: string): string {
 export function gweiIn(network: string, typed: string): string | null {
   const [, whole = "", decimals = ""] = /^(\d{1,4})(?:[.,](\d{1,9}))?$/.exec(typed.trim()) ?? [];
   if (whole === "") return null;
-  const { gwei: gweiPerUnit } = CURRENCIES.get(network) ?? ETH;
+  const gweiPerUnit = BigInt(coinOf(network).gwei);
   const gwei = BigInt(whole) * gweiPerUnit + (BigInt(decimals.padEnd(9, "0")) * gweiPerUnit) / 1_000_000_000n;
   return gwei === 0n ? null : gwei.toString();
 }

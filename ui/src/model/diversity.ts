@@ -3,6 +3,7 @@
 // "seat" is one operator.
 
 import {
+  CLIENT_PARTS,
   JUDGED_PARTS,
   TYPED_PARTS,
   type ClusterView,
@@ -88,9 +89,7 @@ export function questionFor(cluster: ClusterView, seat: OperatorStatus): string 
 /** Names of all clients that operators of the cluster run. */
 export function clientsIn(cluster: ClusterView): string[] {
   const clients = cluster.seats.flatMap(({ dependencies }) =>
-    dependencies
-      .filter(({ on }) => on === "consensus_client" || on === "execution_client")
-      .flatMap(({ values }) => values),
+    dependencies.filter(({ on }) => CLIENT_PARTS.includes(on)).flatMap(({ values }) => values),
   );
   return [...new Set(clients.filter((name) => name !== null))].sort();
 }

@@ -1,4 +1,4 @@
-import type { LogExplanation, LogLevel, LogLine, LogsReply, LogsRequest, UiError } from "$api";
+import { MAX_LOG_LINES, type LogExplanation, type LogLine, type LogsReply, type LogsRequest, type UiError } from "$api";
 
 import type { Backend } from "../backend/backend";
 import { asUiError } from "../backend/errors";
@@ -8,15 +8,10 @@ import type { Clock } from "../lib/clock";
 export const POLL_MS = 500;
 /** While the node is stopped, only every tenth poll is sent, because each one starts a process to read the log file. */
 const POLLS_PER_FILE_READ = 10;
-/** The maximum number of lines in one reply. */
-const PAGE_SIZE = 1_000;
 /** The maximum number of lines that the UI keeps. */
 export const MAX_LINES = 20_000;
 
 export type LogFilter = Pick<LogsRequest, "level" | "component" | "slot" | "text">;
-
-/** The log levels, with the most severe first. */
-export const LEVELS: readonly LogLevel[] = ["error", "warn", "info", "debug", "trace"];
 
 /** Lines of the node's log that match a filter. */
 export class LogModel {
@@ -106,7 +101,7 @@ export class LogModel {
     onreply: (reply: LogsReply) => void,
   ): Promise<void> {
     try {
-      const reply = await this.#request({ ...this.#filter, before: null, after: null, limit: PAGE_SIZE, ...range });
+      const reply = await this.#request({ ...this.#filter, before: null, after: null, limit: MAX_LOG_LINES, ...range });
       if (generation !== this.#generation) return;
       this.error = null;
       onreply(reply);

@@ -1,7 +1,7 @@
 // Builds messages ("notes") that the user can copy and send to the other operators, such as to say that their node is
 // offline. A "seat" is one operator of a cluster, and the state `dark` means that they're offline.
 
-import type { Alert, AlertKind, ClusterView, Health, OperatorStatus } from "$api";
+import { ABSENT_STATES, type Alert, type AlertKind, type ClusterView, type Health, type OperatorStatus } from "$api";
 
 import { atClock, howLong, names } from "../lib/format";
 import { count, t } from "../lib/messages";
@@ -24,7 +24,7 @@ function stateNote({ health: { here }, needed }: ClusterView): string {
 
 /** Operators whose signatures are missing: they are offline, or connected without signing. */
 export function missingOperators(cluster: ClusterView): OperatorStatus[] {
-  return cluster.seats.filter(({ me, state }) => !me && (state === "dark" || state === "not_signing"));
+  return cluster.seats.filter(({ me, state }) => !me && ABSENT_STATES.includes(state));
 }
 
 /** Message for operators whose signatures are missing, to paste into the group's chat. */

@@ -1,26 +1,28 @@
 // A "request" is a transaction that changes a validator's stake, such as a deposit, withdrawal or consolidation
 // (`move`). The node follows each request through its stages until it takes effect.
 
-import type { FollowedRequest, NodeView, PendingChange, RequestStage, StakeView } from "$api";
-
-/**
- * The stages in which another transaction of the same kind would be a duplicate. This must match
- * `RequestStage::blocks_another` in hearth-api.
- */
-const BLOCKING_STAGES: readonly RequestStage[] = ["prepared", "sent", "in_block", "accepted"];
+import {
+  BLOCKING_STAGES,
+  OPEN_STAGES,
+  type FollowedRequest,
+  type NodeView,
+  type PendingChange,
+  type StakeView,
+} from "$api";
 
 /** Returns the node's stake transactions, with empty defaults for older nodes. */
 export function stakeOf(view: { node: Partial<Pick<NodeView["node"], "stake">> } | null): StakeView {
   return { requests: [], announced: [], unannounced: [], lido: null, ...view?.node.stake };
 }
 
+/** Whether another transaction of the same kind would be a duplicate. */
 export function blocksAnother({ stage }: Pick<FollowedRequest, "stage">): boolean {
   return BLOCKING_STAGES.includes(stage);
 }
 
 /** Whether a request can still change. */
-export function isUnderWay(request: Pick<FollowedRequest, "stage">): boolean {
-  return blocksAnother(request) || request.stage === "queued";
+export function isUnderWay({ stage }: Pick<FollowedRequest, "stage">): boolean {
+  return OPEN_STAGES.includes(stage);
 }
 
 /** Returns a string that changes whenever one of the validator's requests appears, disappears or changes stage. */

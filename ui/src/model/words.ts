@@ -20,7 +20,7 @@ import type {
 import { hasText, t } from "../lib/messages";
 import { unreachable } from "../lib/unreachable";
 
-/** Returns an operator's nickname, or a numbered name for use within a sentence. It matches the node's own texts. */
+/** Returns an operator's nickname, or a numbered name for use within a sentence. */
 export function operatorName(seat: OperatorStatus): string {
   return seat.nickname !== null && seat.nickname !== "" ? seat.nickname : t("seat.numbered", { number: seat.number });
 }
@@ -33,6 +33,11 @@ export function operatorTitle(seat: OperatorStatus): string {
 /** Returns a summary such as "4 of 4 online". Older nodes only send the count, so the UI then builds it. */
 export function operatorsSentence({ health, seats }: ClusterView): string {
   return health.operators ?? t("clusters.online", { here: health.here, operators: seats.length });
+}
+
+/** Whether an operator's node is connected, even if it isn't signing. */
+export function isOnline({ state, me, connected }: OperatorStatus): boolean {
+  return state === "unknown" ? me || connected === true : state !== "dark";
 }
 
 /** Whether an operator's node has reported that it's waiting, such as for a sync, rather than failing. */

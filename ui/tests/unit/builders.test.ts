@@ -2,18 +2,18 @@ import { expect, test } from "vitest";
 
 import nodeTexts from "../../messages/en.node.json";
 import { t } from "../../src/lib/messages";
-import { builderCount, builderState, missingBuilders } from "../../src/model/builders";
+import { builderCount, missingBuilders } from "../../src/model/builders";
 
 const CLUSTER = { threshold: 3, seats: [1, 2, 3, 4] };
 
 test.each([
-  [[1], [], "1 of 4 operators, 3 needed", "tooFew"],
-  [[1], [4], "1 of 4 operators, 3 needed (1 unknown)", "tooFew"],
-  [[1], [3, 4], "1 of 4 operators, 3 needed (2 unknown)", "unknown"],
-  [[1, 2, 3], [4], "3 of 4 operators, 3 needed (1 unknown)", "enough"],
-])("a builder listed by %j, with %j unknown", (listed_by, unknown, text, state) => {
+  [[1], [], "1 of 4 operators, 3 needed"],
+  [[1], [4], "1 of 4 operators, 3 needed (1 unknown)"],
+  [[1], [3, 4], "1 of 4 operators, 3 needed (2 unknown)"],
+  [[1, 2, 3], [4], "3 of 4 operators, 3 needed (1 unknown)"],
+])("a builder listed by %j, with %j unknown", (listed_by, unknown, text) => {
   const builder = { host: "one.example", listed_by, unknown };
-  expect([builderCount(builder, CLUSTER), builderState(builder, CLUSTER)]).toEqual([text, state]);
+  expect(builderCount(builder, CLUSTER)).toBe(text);
 });
 
 test("a builder is only missing if no saved URL has its host", () => {

@@ -9,15 +9,9 @@ import {
   hasNewcomer,
   isNewcomer,
   KEY_CHANGES,
-  leftToDestroy,
   switchIn,
   unstoppedIn,
 } from "../../src/model/key-shares";
-
-test("old key shares are worthless once fewer than needed can exist", () => {
-  // Operator 4 of four was replaced and cannot be reached. The others destroy theirs one after the other.
-  expect([4, 3, 2, 1].map((alive) => leftToDestroy({ alive, needed: 3 }))).toEqual([2, 1, 0, 0]);
-});
 
 test("replacing an operator is the first of four changes", () => {
   expect(KEY_CHANGES).toEqual(["replace", "remove", "add", "renew"]);

@@ -1,4 +1,4 @@
-import type { DepositStep, DutyRecord, Mark, NodeView, OperatorStatus } from "$api";
+import type { DepositStep, DutyRecord, NodeView, OperatorStatus } from "$api";
 import { describe, expect, test } from "vitest";
 
 import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
@@ -6,11 +6,11 @@ import { difference } from "../../src/backend/fake/difference";
 import { HOODI, World } from "../../src/backend/fake/world";
 import { dutiesOf, href, parseRoute } from "../../src/lib/router";
 import { applyUpdate } from "../../src/model/apply";
-import { chainVerdict, hasLostPayload, markOf, worstDelay, type ChainVerdict } from "../../src/model/chain";
+import { chainVerdict, markOf, worstDelay, type ChainVerdict } from "../../src/model/chain";
 import { percent, permille, slots } from "../../src/model/chart";
 import { dutiesCsv } from "../../src/model/csv";
 import { applyEvent, isStale, noConnection, shownHealth } from "../../src/model/connection";
-import { amountIn, stakesIn } from "../../src/model/currency";
+import { stakesIn } from "../../src/model/currency";
 import { reachText, extendedCount } from "../../src/model/signing-history";
 import { findDuty, foremost, nextPageBefore, timeline } from "../../src/model/timeline";
 import { steps } from "../../src/model/trace";
@@ -156,41 +156,16 @@ describe("the result of a duty", () => {
   const chain = (delays: (number | null)[], best: number, settled: boolean) => ({
     on_chain: { delays, best, settled, network: null },
   });
-  const waiting = { outcome: { kind: "waiting" } } as const;
-  const failed = { outcome: missed.outcome };
 
-  // The same table as in duty.rs of hearth-api.
-  test.each<[string, Partial<DutyRecord>, Mark, ChainVerdict["kind"]]>([
-    ["in progress", { ...waiting, ...chain([1, 1], 1, true) }, "waiting", "included"],
-    ["submitted", {}, "done", "unknown"],
-    ["missed here", failed, "missed", "unknown"],
-    ["unknown validators", { validators: [] }, "done", "unknown"],
-    ["unknown validators, missed", { validators: [], ...failed }, "missed", "unknown"],
-    ["in the next block", chain([1, 1], 1, true), "done", "included"],
-    ["one is late", chain([1, 3], 1, true), "late", "included"],
-    ["an empty slot", chain([2, 2], 2, true), "done", "included"],
-    ["one not found yet", chain([1, null], 1, false), "done", "partly"],
-    ["none found yet", chain([null, null], 1, false), "done", "awaited"],
-    ["one never included", chain([1, null], 1, true), "missed", "partly"],
-    ["none included", chain([null, null], 1, true), "missed", "absent"],
-    ["done by the others", { ...failed, ...chain([1, 1], 1, true) }, "done", "included"],
-    ["half done by the others", { ...failed, ...chain([1, null], 1, false) }, "missed", "partly"],
-  ])("follows the chain once that is settled: %s", (_, change, mark, kind) => {
-    const duty = { ...base, ...change };
-    expect([markOf(duty), chainVerdict(duty).kind]).toEqual([mark, kind]);
-  });
-
-  test.each<[string, Partial<DutyRecord>, boolean, boolean | null, Mark]>([
-    ["unknown", {}, false, null, "done"],
-    ["unknown after a failure on this node", failed, false, null, "waiting"],
-    ["included", failed, false, true, "done"],
-    ["lost", {}, false, false, "missed"],
-    ["withheld by a builder", {}, true, false, "done"],
-  ])("depends on a self-built payload: %s", (name, change, from_builder, included, mark) => {
-    const { on_chain } = chain([name === "lost" ? null : 0], 0, included !== null);
-    const payload = { from_builder, included, fee_recipient: null };
-    const duty = { ...base, validators: ["7"], ...change, on_chain: { ...on_chain, payload } };
-    expect([markOf(duty), hasLostPayload(duty)]).toEqual([mark, name === "lost"]);
+  test.each<[string, Partial<DutyRecord>, ChainVerdict["kind"]]>([
+    ["not searched for", {}, "unknown"],
+    ["all included", chain([1, 3], 1, true), "included"],
+    ["one not found yet", chain([1, null], 1, false), "partly"],
+    ["none found yet", chain([null, null], 1, false), "awaited"],
+    ["one never included", chain([1, null], 1, true), "partly"],
+    ["none included", chain([null, null], 1, true), "absent"],
+  ])("says what the chain has included: %s", (_, change, kind) => {
+    expect(chainVerdict({ ...base, ...change }).kind).toBe(kind);
   });
 
   test("is separate for each validator", () => {
@@ -343,22 +318,7 @@ describe("before a deposit", () => {
     expect(named({}), "an earlier version of the node").toEqual(["0xa", "0xb"]);
   });
 
-  test("amounts are exact in the currency of the network", () => {
-    const amounts = ["32000000000", "1000000000", "2048000000000", "32000000001", "500000000"];
-    expect(amounts.map((gwei) => amountIn("hoodi", gwei))).toEqual([
-      "32 ETH",
-      "1 ETH",
-      "2048 ETH",
-      "32.000000001 ETH",
-      "0.5 ETH",
-    ]);
-    expect(amounts.map((gwei) => amountIn("gnosis", gwei))).toEqual([
-      "1 GNO",
-      "0.03125 GNO",
-      "64 GNO",
-      "1.00000000003125 GNO",
-      "0.015625 GNO",
-    ]);
+  test("the limits of a stake are in the currency of the network", () => {
     expect(stakesIn("chiado")).toEqual({ least: "1 GNO", most: "64 GNO" });
   });
 

@@ -2,24 +2,10 @@ import type { Coin } from "$api";
 import { expect, test } from "vitest";
 
 import { ETHER } from "../../src/backend/fake/earnings";
-import { amount, change, estimate } from "../../src/lib/money";
+import { amount, change } from "../../src/lib/money";
 import { amountIn, gweiIn, unitOf } from "../../src/model/currency";
 
 const GNO: Coin = { symbol: "GNO", gwei: 32_000_000_000 };
-
-// The node uses the same rules; see earnings.rs of hearth-api.
-test.each([
-  ["0", "0 ETH", "0 ETH"],
-  ["7", "0.000000007 ETH", "0.000000007 ETH"],
-  ["15839", "0.000016 ETH", "0.00002 ETH"],
-  ["999949", "0.001 ETH", "0.001 ETH"],
-  ["16349999", "0.0163 ETH", "0.02 ETH"],
-  ["47000000", "0.047 ETH", "0.05 ETH"],
-  ["32021449999", "32.0214 ETH", "30 ETH"],
-  ["31999950000", "32 ETH", "30 ETH"],
-])("%s Gwei are rounded for people", (gwei, rounded, digit) => {
-  expect([amount(gwei, ETHER), estimate(gwei, ETHER)]).toEqual([rounded, digit]);
-});
 
 test("the stake of a Gnosis validator is one GNO", () => {
   expect([amount("32000000000", GNO), change(32_000_000, GNO)]).toEqual(["1 GNO", "+0.001 GNO"]);

@@ -5,6 +5,8 @@ export const LEVEL = 27;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
+export const MAX_NAME_BYTES = 32;
+export const MAX_LOG_LINES = 1000;
 export const REAL_MONEY_WARNING = "Testnets only. Don't use real money yet.";
 export const NOTHING_CHANGED = "Nothing was changed. The node is running as before.";
 
@@ -27,11 +29,37 @@ export const LIDO = [
 
 export const GLOAS_NETWORKS = ["mainnet", "hoodi", "sepolia"];
 
+export const ETHER: Coin = { symbol: "ETH", gwei: 1000000000 };
+export const PUBLIC_NETWORKS = [
+  { name: "mainnet", chain: 1, test: false, coin: { symbol: "ETH", gwei: 1000000000 } },
+  { name: "hoodi", chain: 560048, test: true, coin: { symbol: "ETH", gwei: 1000000000 } },
+  { name: "sepolia", chain: 11155111, test: true, coin: { symbol: "ETH", gwei: 1000000000 } },
+  { name: "gnosis", chain: 100, test: false, coin: { symbol: "GNO", gwei: 32000000000 } },
+  { name: "chiado", chain: 10200, test: true, coin: { symbol: "GNO", gwei: 32000000000 } },
+  { name: "goerli", chain: 5, test: true, coin: { symbol: "ETH", gwei: 1000000000 } },
+];
+
+export const PERIOD_STEP_MS = { day: 3600000, week: 21600000, month: 86400000 };
+
 export const TYPED_FACTS: readonly NodeFact[] = ["provider", "country", "connection", "wake"];
 export const CONDITION_FACTS: readonly NodeFact[] = ["program", "alerts", "checks", "beacon_nodes", "disk", "backup", "unseen"];
 export const JUDGED_PARTS: readonly Dependency[] = ["beacon_node", "execution_client", "consensus_client", "provider", "connection"];
 export const TYPED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "signer", "system", "country"];
+export const CLIENT_PARTS: readonly Dependency[] = ["execution_client", "consensus_client"];
 export const ALERT_SUBJECT: readonly string[] = ["code", "seat", "url", "channel", "folder", "at", "from", "owner", "operators", "operator", "provisional"];
+export const LOG_LEVELS: readonly LogLevel[] = ["error", "warn", "info", "debug", "trace"];
+export const JUDGED_DUTIES: readonly DutyKind[] = ["proposer", "attester", "sync_message"];
+export const SIGNING_STATES: readonly OperatorState[] = ["here", "slow"];
+export const ABSENT_STATES: readonly OperatorState[] = ["not_signing", "dark"];
+export const ALLOWS_DEPOSIT: readonly ChainCheck[] = ["following", "not_reported", "older_version"];
+export const SAME_LOCK: readonly LockCheck[] = ["proven", "confirmed"];
+export const LOCK_NEEDS_MANUAL_CHECK: readonly LockCheck[] = ["not_reported", "older_version", "in_validator_client"];
+export const BACKUP_DONE: readonly BackupCheck[] = ["confirmed", "tested"];
+export const BLOCKING_STAGES: readonly RequestStage[] = ["prepared", "sent", "in_block", "accepted"];
+export const OPEN_STAGES: readonly RequestStage[] = ["prepared", "sent", "in_block", "accepted", "queued"];
+export const PAYING_KINDS: readonly StakeKind[] = ["deposit", "add"];
+export const CLIENTS_ON_THE_WAY: readonly ClientsStage[] = ["download", "checkpoint", "catching_up"];
+export const WORKING_WAYS: readonly ReachWay[] = ["direct", "relay", "untested", "entered", "one_home"];
 
 export type Commands = {
   status: { request: StatusRequest; reply: NodeView; acts: false };

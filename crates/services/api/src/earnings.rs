@@ -247,45 +247,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_are_rounded_for_people() {
-        let ether = Coin::default();
-        for (gwei, amount, estimate) in [
-            (0, "0 ETH", "0 ETH"),
-            (7, "0.000000007 ETH", "0.000000007 ETH"),
-            (15_839, "0.000016 ETH", "0.00002 ETH"),
-            (999_949, "0.001 ETH", "0.001 ETH"),
-            (16_349_999, "0.0163 ETH", "0.02 ETH"),
-            (47_000_000, "0.047 ETH", "0.05 ETH"),
-            (32_021_449_999, "32.0214 ETH", "30 ETH"),
-            (31_999_950_000, "32 ETH", "30 ETH"),
-            (u64::MAX, "18446744073.7096 ETH", "20000000000 ETH"),
-        ] {
-            assert_eq!(
-                (ether.amount(gwei).as_str(), ether.estimate(gwei).as_str()),
-                (amount, estimate)
-            );
-        }
-    }
-
-    #[test]
-    fn exact_amounts_have_all_decimals() {
-        for (network, gwei, exact) in [
-            ("mainnet", 0, "0 ETH"),
-            ("mainnet", 1, "0.000000001 ETH"),
-            ("mainnet", NANO, "1 ETH"),
-            ("mainnet", 31_999_999_999, "31.999999999 ETH"),
-            ("mainnet", 2_048 * NANO, "2048 ETH"),
-            ("mainnet", u64::MAX, "18446744073.709551615 ETH"),
-            ("gnosis", 1, "0.00000000003125 GNO"),
-            ("gnosis", NANO, "0.03125 GNO"),
-            ("gnosis", 31 * NANO, "0.96875 GNO"),
-            ("chiado", 2_048 * NANO, "64 GNO"),
-        ] {
-            assert_eq!(Coin::for_network(network).exact(gwei), exact);
-        }
-    }
-
-    #[test]
     fn stake_of_a_gnosis_validator_is_one_gno() {
         for (network, amount, change) in [
             ("mainnet", "32 ETH", "+0.032"),

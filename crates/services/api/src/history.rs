@@ -154,21 +154,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn effectiveness_is_per_thousand_and_none_without_duties() {
-        for (done, missed, unknown, expected) in [
-            (0, 0, 0, None),
-            (1, 0, 0, Some(1_000)),
-            (0, 1, 0, Some(0)),
-            (2, 1, 0, Some(666)),
-            (3, 0, 1, Some(750)),
-            (u32::MAX, u32::MAX, 0, Some(500)),
-        ] {
-            let tally = Tally { done, missed, unknown, ..Tally::default() };
-            assert_eq!(tally.effectiveness(), expected, "{done}/{missed}/{unknown}");
-        }
-    }
-
-    #[test]
     fn every_period_has_whole_steps_of_whole_hours() {
         for period in Period::ALL {
             assert_eq!(

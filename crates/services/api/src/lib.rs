@@ -143,6 +143,8 @@ pub mod self_report;
 pub mod server;
 pub mod setup;
 mod severity;
+#[cfg(test)]
+mod shared_cases;
 pub mod shared_stake;
 pub mod sheet;
 pub mod socket_path;

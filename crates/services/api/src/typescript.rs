@@ -1,5 +1,5 @@
-//! Generates `bindings/api.ts`, the UI's TypeScript types, from this crate. A test checks that the
-//! committed file is up to date.
+//! Generates `bindings/api.ts` from this crate: the UI's TypeScript types, and the constants and
+//! simple rules that it shares with the node. A test checks that the committed file is up to date.
 //!
 //! To refresh them: `UPDATE=1 cargo test -p hearth-api typescript`.
 
@@ -7,20 +7,28 @@ use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use hearth_types::DutyKind;
+use hearth_types::{DutyKind, Network};
+use serde::de::DeserializeOwned;
 use ts_rs::{Config, TS, TypeVisitor};
 
 use crate::alerts::ALERT_SUBJECT;
+use crate::clients::ClientsStage;
 use crate::commands::{TypeScriptList, for_typescript};
+use crate::deposit::{BackupCheck, ChainCheck, LockCheck};
 use crate::disclosure::NodeFact;
 use crate::diversity::Dependency;
-use crate::earnings::REAL_MONEY_WARNING;
+use crate::duty::is_judged_by_chain;
+use crate::earnings::{Coin, REAL_MONEY_WARNING};
 use crate::forks::GLOAS_EPOCHS;
+use crate::history::Period;
 use crate::lido::{LIDO, Lido};
+use crate::logs::{LogLevel, MAX_LINES};
 use crate::message::{ClientMessage, PROTOCOL, ServerMessage};
 use crate::older::LEVEL;
+use crate::reach::ReachWay;
 use crate::rehearsal::{MAX_PRACTICE_OPERATORS, RehearsalMessage, RehearsalRequest};
-use crate::view::{HEARTBEAT_MS, STALE_MS};
+use crate::stake::{RequestStage, StakeKind};
+use crate::view::{HEARTBEAT_MS, NAME_BYTES, OperatorStatus, STALE_MS};
 use crate::web_pages::{GUIDES, SSV_PAGES, SsvPages};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/bindings/api.ts");
@@ -69,6 +77,79 @@ fn laid_out(declaration: &str) -> String {
     short.lines().map(str::trim_end).collect::<Vec<_>>().join("\n")
 }
 
+/// Lists the variants of an enum without fields, each with its name in JSON.
+fn variants<T: TS + DeserializeOwned>() -> impl Iterator<Item = (String, T)> {
+    let union = T::inline(&Config::new());
+    let names: Vec<String> = union.split(" | ").map(|name| name.replace('"', "")).collect();
+    names.into_iter().map(|name| {
+        let variant = serde_json::from_value(name.as_str().into()).unwrap();
+        (name, variant)
+    })
+}
+
+/// A list of strings in TypeScript.
+struct ValueSet {
+    type_name: String,
+    members: Vec<String>,
+}
+
+impl ValueSet {
+    fn new(type_name: &str, members: impl IntoIterator<Item = &'static str>) -> Self {
+        let members = members.into_iter().map(str::to_owned).collect();
+        Self { type_name: type_name.to_owned(), members }
+    }
+
+    /// The variants of an enum for which `rule` holds.
+    fn matching<T: TS + DeserializeOwned + Copy>(rule: impl Fn(T) -> bool) -> Self {
+        let members = variants().filter(|(_, variant)| rule(*variant)).map(|(name, _)| name);
+        Self { type_name: T::name(&Config::new()), members: members.collect() }
+    }
+}
+
+/// The rules that only depend on one value, each as the set of values for which it holds.
+fn value_sets() -> Vec<(&'static str, ValueSet)> {
+    let operator = |state| OperatorStatus { state, ..OperatorStatus::default() };
+    let judged_duties = DutyKind::ALL.into_iter().filter(|kind| is_judged_by_chain(*kind));
+
+    vec![
+        ("TYPED_FACTS", ValueSet::matching(NodeFact::is_typed)),
+        ("CONDITION_FACTS", ValueSet::matching(NodeFact::is_condition)),
+        ("JUDGED_PARTS", ValueSet::new("Dependency", Dependency::JUDGED.map(Dependency::name))),
+        ("TYPED_PARTS", ValueSet::matching(Dependency::is_typed)),
+        ("CLIENT_PARTS", ValueSet::matching(Dependency::is_client)),
+        ("ALERT_SUBJECT", ValueSet::new("string", ALERT_SUBJECT)),
+        ("LOG_LEVELS", ValueSet::new("LogLevel", LogLevel::ALL.map(LogLevel::name))),
+        ("JUDGED_DUTIES", ValueSet::new("DutyKind", judged_duties.map(DutyKind::name))),
+        ("SIGNING_STATES", ValueSet::matching(|state| operator(state).signs())),
+        ("ABSENT_STATES", ValueSet::matching(|state| operator(state).is_absent())),
+        ("ALLOWS_DEPOSIT", ValueSet::matching(|check: ChainCheck| !check.prevents_deposit())),
+        ("SAME_LOCK", ValueSet::matching(LockCheck::is_same)),
+        ("LOCK_NEEDS_MANUAL_CHECK", ValueSet::matching(LockCheck::needs_manual_check)),
+        ("BACKUP_DONE", ValueSet::matching(BackupCheck::is_done)),
+        ("BLOCKING_STAGES", ValueSet::matching(RequestStage::blocks_another)),
+        ("OPEN_STAGES", ValueSet::matching(RequestStage::is_open)),
+        ("PAYING_KINDS", ValueSet::matching(StakeKind::pays)),
+        ("CLIENTS_ON_THE_WAY", ValueSet::matching(ClientsStage::is_on_the_way)),
+        ("WORKING_WAYS", ValueSet::matching(ReachWay::works)),
+    ]
+}
+
+/// Declares ether, and the public networks with their currencies.
+fn networks() -> String {
+    let literal = |Coin { symbol, gwei }| format!("{{ symbol: {symbol:?}, gwei: {gwei} }}");
+
+    let mut text = format!("export const ETHER: Coin = {};\n", literal(Coin::default()));
+    text.push_str("export const PUBLIC_NETWORKS = [\n");
+    for network in Network::public() {
+        let Network { name, chain_id, .. } = &network;
+        let test = !network.holds_real_money();
+        let coin = literal(Coin::for_network(name));
+        writeln!(text, "  {{ name: {name:?}, chain: {chain_id}, test: {test}, coin: {coin} }},")
+            .unwrap();
+    }
+    text + "];\n\n"
+}
+
 /// Returns the contents of `bindings/api.ts`.
 fn bindings() -> String {
     // 64-bit values that can exceed 2^53 are already strings; see `view`.
@@ -95,6 +176,8 @@ fn bindings() -> String {
         ("HEARTBEAT_MS", HEARTBEAT_MS),
         ("STALE_MS", STALE_MS),
         ("MAX_PRACTICE_OPERATORS", u64::from(MAX_PRACTICE_OPERATORS)),
+        ("MAX_NAME_BYTES", u64::try_from(NAME_BYTES).unwrap()),
+        ("MAX_LOG_LINES", u64::try_from(MAX_LINES).unwrap()),
     ] {
         writeln!(text, "export const {name} = {value};").unwrap();
     }
@@ -128,22 +211,14 @@ fn bindings() -> String {
     )
     .unwrap();
 
-    let facts = |is_wanted: fn(NodeFact) -> bool| {
-        NodeFact::ALL
-            .into_iter()
-            .filter(|fact| is_wanted(*fact))
-            .map(NodeFact::name)
-            .collect::<Vec<_>>()
-    };
-    let typed_parts = Dependency::ALL.into_iter().filter(|on| on.is_typed()).map(Dependency::name);
-    for (name, of, members) in [
-        ("TYPED_FACTS", "NodeFact", facts(NodeFact::is_typed)),
-        ("CONDITION_FACTS", "NodeFact", facts(NodeFact::is_condition)),
-        ("JUDGED_PARTS", "Dependency", Dependency::JUDGED.map(Dependency::name).to_vec()),
-        ("TYPED_PARTS", "Dependency", typed_parts.collect()),
-        ("ALERT_SUBJECT", "string", ALERT_SUBJECT.to_vec()),
-    ] {
-        writeln!(text, "export const {name}: readonly {of}[] = {members:?};").unwrap();
+    text.push_str(&networks());
+
+    let steps = variants::<Period>().map(|(name, period)| format!("{name}: {}", period.step_ms()));
+    let steps = Vec::from_iter(steps).join(", ");
+    writeln!(text, "export const PERIOD_STEP_MS = {{ {steps} }};\n").unwrap();
+
+    for (name, ValueSet { type_name, members }) in value_sets() {
+        writeln!(text, "export const {name}: readonly {type_name}[] = {members:?};").unwrap();
     }
 
     // Then the commands, and all the types that they use.

@@ -1,6 +1,5 @@
-import type { LogExplanation, LogLevel, LogLine, LogsReply, LogsRequest } from "$api";
+import { LOG_LEVELS, type LogExplanation, type LogLevel, type LogLine, type LogsReply, type LogsRequest } from "$api";
 
-import { LEVELS } from "../../model/logs.svelte";
 import type { Report } from "../backend";
 import { START_MS } from "./clocks";
 
@@ -48,7 +47,7 @@ export function logs({ level, component, slot, text, before, after, limit }: Log
   const last = EARLIER + Math.floor((nowMs - START_MS) / 1_000);
   const words = text.toLowerCase().split(/\s+/);
   const wanted = (line: LogLine): boolean =>
-    LEVELS.indexOf(line.level) <= LEVELS.indexOf(level) &&
+    LOG_LEVELS.indexOf(line.level) <= LOG_LEVELS.indexOf(level) &&
     (component === null || line.component === component) &&
     (slot === null || line.fields.includes(`=${slot}/`)) &&
     words.every((word) => `${line.component} ${line.message} ${line.fields}`.toLowerCase().includes(word));

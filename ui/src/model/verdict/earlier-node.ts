@@ -5,7 +5,16 @@
 // signing for a cluster. `refuses` is the reason why this node won't sign. `ownPart` is the state of the node's own SSV
 // operator.
 
-import type { Alert, ClusterView, KeysReply, NodeView, OwnerTask, TaskRank, TaskSubject } from "$api";
+import {
+  SIGNING_STATES,
+  type Alert,
+  type ClusterView,
+  type KeysReply,
+  type NodeView,
+  type OwnerTask,
+  type TaskRank,
+  type TaskSubject,
+} from "$api";
 
 import { names } from "../../lib/format";
 import { count, t } from "../../lib/messages";
@@ -114,7 +123,7 @@ function signingTasks(cluster: ClusterView, { view, nowMs }: Known): OwnerTask[]
   if (cluster.stage !== "active") return makeTask(health.sentence);
   if (cluster.another_signs) return makeTask(t("paused.anotherSigns"));
   if (cluster.refuses !== null) {
-    const others = cluster.seats.filter(({ me, state }) => !me && (state === "here" || state === "slow")).length;
+    const others = cluster.seats.filter(({ me, state }) => !me && SIGNING_STATES.includes(state)).length;
 
     // Even with enough others online, the same cause may stop them too, such as a slashing.
     const effect = health.flame !== "dark" ? "paused.running" : others >= needed ? "paused.online" : "paused.stopped";

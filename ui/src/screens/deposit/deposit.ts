@@ -1,19 +1,22 @@
 // Helpers for the Deposit page. The stake is usually paid in two steps: a small "first" deposit that sets the
 // withdrawal address, and then the "rest". Amounts are decimal strings in Gwei.
 
-import type {
-  BackupCheck,
-  ClusterView,
-  DepositCheck,
-  DepositDetail,
-  DepositFile,
-  DepositStep,
-  DepositVerdict,
-  DepositView,
-  DepositWord,
-  FollowedRequest,
-  NodeView,
-  OperatorStatus,
+import {
+  BACKUP_DONE,
+  LOCK_NEEDS_MANUAL_CHECK,
+  SAME_LOCK,
+  type BackupCheck,
+  type ClusterView,
+  type DepositCheck,
+  type DepositDetail,
+  type DepositFile,
+  type DepositStep,
+  type DepositVerdict,
+  type DepositView,
+  type DepositWord,
+  type FollowedRequest,
+  type NodeView,
+  type OperatorStatus,
 } from "$api";
 
 import { t } from "../../lib/messages";
@@ -95,7 +98,7 @@ export function waysOf(verdict: DepositVerdict): PaymentWay[] {
 
 /** Whether an operator has the same cluster lock, as proven by their node or confirmed by the user. */
 export function isSame(seat: OperatorStatus): boolean {
-  return seat.me || seat.lock === "proven" || seat.lock === "confirmed";
+  return seat.me || SAME_LOCK.includes(seat.lock);
 }
 
 /** The state of another operator's backup. Older nodes don't check this, so a missing value counts as "tested". */
@@ -108,7 +111,7 @@ export function backupOf({ backup = "tested" }: Partial<Pick<OperatorStatus, "ba
  * separately.
  */
 export function hasBackup(seat: OperatorStatus): boolean {
-  return seat.me || ["tested", "confirmed"].includes(backupOf(seat));
+  return seat.me || BACKUP_DONE.includes(backupOf(seat));
 }
 
 /** Describes the state of an operator's cluster lock and key share, including what to do next. */
@@ -120,7 +123,7 @@ export function lockWord(seat: OperatorStatus): string {
  * Whether an operator's node can't prove that it has the same lock, so that the user has to ask them and confirm it.
  */
 export function needsConfirmation(seat: OperatorStatus): boolean {
-  return seat.lock === "not_reported" || seat.lock === "older_version" || seat.lock === "in_validator_client";
+  return LOCK_NEEDS_MANUAL_CHECK.includes(seat.lock);
 }
 
 /**

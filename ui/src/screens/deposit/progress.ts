@@ -1,6 +1,6 @@
 // Texts for the Deposit page: a deposit's progress through the queue, and whether the operators' nodes are synced.
 
-import type { ChainCheck, ClusterView, DepositQueue, OperatorStatus } from "$api";
+import { ALLOWS_DEPOSIT, type ClusterView, type DepositQueue, type OperatorStatus } from "$api";
 
 import { grouped, howLong } from "../../lib/format";
 import { count, t } from "../../lib/messages";
@@ -36,12 +36,9 @@ export function chainWord(seat: OperatorStatus, textOf = t): string {
   return textOf(`chainCheck.state.${seat.chain}`, { name: operatorName(seat) });
 }
 
-/** Sync states that don't hold up a deposit. A node that doesn't report its state may well be synced. */
-const ACCEPTABLE_STATES: readonly ChainCheck[] = ["following", "not_reported", "older_version"];
-
 /** Whether a deposit has to wait because this operator's node isn't ready for duties. */
 export function preventsDeposit(seat: OperatorStatus): boolean {
-  return !ACCEPTABLE_STATES.includes(seat.chain);
+  return !ALLOWS_DEPOSIT.includes(seat.chain);
 }
 
 /** Summarizes in one line whether all of a cluster's nodes are synced. */

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { ClusterView, Dependency, OperatorStatus } from "$api";
+  import { CLIENT_PARTS, type ClusterView, type Dependency, type OperatorStatus } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Dialog from "../../components/Dialog.svelte";
@@ -50,7 +50,7 @@
     }
   });
 
-  const isClient = $derived(on === "consensus_client" || on === "execution_client");
+  const isClient = $derived(CLIENT_PARTS.includes(on));
   const hint = $derived(isClient ? t("part.clientHint") : null);
 
   async function previewAlternative(): Promise<void> {

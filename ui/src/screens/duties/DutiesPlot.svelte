@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { Period, Step, Tally } from "$api";
+  import { PERIOD_STEP_MS, type Step, type Tally } from "$api";
 
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -16,15 +16,11 @@
   /** A bar chart of a cluster's success rate over time. Clicking a bar opens the missed duties up to that time. */
   let { cluster, history }: { cluster: string; history: DutyHistory } = $props();
 
-  const HOUR_MS = 3_600_000;
-
-  /** The time that one bar covers, for each period. */
-  const STEP_MS: Record<Period, number> = { day: HOUR_MS, week: 6 * HOUR_MS, month: 24 * HOUR_MS };
   const options = (["day", "week", "month"] as const).map((value) => ({ value, label: t(`effect.${value}`) }));
   const { node, router } = useApp();
   const { period, query } = $derived(history);
 
-  const stepMs = $derived(STEP_MS[period]);
+  const stepMs = $derived(PERIOD_STEP_MS[period]);
   const formatTime = $derived({ day: atClock, week: (ms: number) => when(ms, 0), month: dayText }[period]);
   const points = $derived((query.latest?.steps ?? []).flatMap((step) => pointOf(step) ?? []));
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { DutyRecord } from "$api";
+  import { JUDGED_DUTIES, type DutyRecord } from "$api";
 
   import Tag from "../../components/Tag.svelte";
   import MarkShape from "../../components/MarkShape.svelte";
@@ -41,9 +41,7 @@
 
     switch (inclusion.kind) {
       case "unknown":
-        return duty.kind === "attester" || duty.kind === "sync_message" || isProposal
-          ? t("chain.notYet")
-          : t("chain.notSought");
+        return JUDGED_DUTIES.includes(duty.kind) || isProposal ? t("chain.notYet") : t("chain.notSought");
       case "awaited":
         return t("chain.awaited");
       case "absent":

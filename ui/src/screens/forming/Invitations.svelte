@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { ClusterView, Forming, FormingSeat } from "$api";
+  import { WORKING_WAYS, type ClusterView, type Forming, type FormingSeat } from "$api";
 
   import Button from "../../components/Button.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
@@ -44,7 +44,10 @@
 
   // Operators who stay in a changed cluster get a request in their app instead of a link. That request contains the
   // invitation, so it can't be sent until this node is reachable.
-  const isRequestUnsent = $derived(isOrganizer(forming) && ["none", "checking"].includes(reachOf(forming)?.way ?? ""));
+  const isRequestUnsent = $derived.by(() => {
+    const way = reachOf(forming)?.way;
+    return isOrganizer(forming) && way !== undefined && !WORKING_WAYS.includes(way);
+  });
   const requestStatus = $derived(isRequestUnsent ? t("seats.notAsked") : t("seats.asked"));
   const isStaying = (seat: FormingSeat): boolean => stays(seat, forming, changed);
   const firstFreeSeat = $derived(forming.seats.find((seat) => seat.link !== null && !isStaying(seat)));

@@ -3,6 +3,7 @@
   import Segmented from "../../components/Segmented.svelte";
   import { t } from "../../lib/messages";
   import { OTHER_NETWORKS } from "../../model/clients";
+  import { holdsRealMoney } from "../../model/currency";
 
   /** Buttons for choosing a new cluster's network. The less common networks are hidden until the user asks for them. */
   let {
@@ -28,8 +29,7 @@
   ]);
   const hint = $derived.by(() => {
     if (network === "sepolia") return t("plan.sepolia");
-    const usesRealMoney = network === "mainnet" || network === "gnosis";
-    return usesRealMoney ? t("plan.real") : t("plan.test");
+    return holdsRealMoney(network) ? t("plan.real") : t("plan.test");
   });
 </script>
 

@@ -13,7 +13,7 @@
   import { textIn } from "../../lib/input";
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { stakesIn } from "../../model/currency";
+  import { holdsRealMoney, stakesIn } from "../../model/currency";
   import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
   import Back from "../setup/Back.svelte";
@@ -231,7 +231,7 @@
         {@render fieldError("name")}
         {@render networkField?.()}
         {@render fieldError("network")}
-        <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
+        <RealMoney test={!holdsRealMoney(network)} />
         <PlanField label={app.ownComputers.t("plan.operators")}>
           {@render operatorsField()}
           <p class="small muted">

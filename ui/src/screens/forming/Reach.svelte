@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { Reachability, SetReachRequest } from "$api";
+  import { WORKING_WAYS, type Reachability, type SetReachRequest } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -36,7 +36,7 @@
   const mayOutgrowHomeNetwork = $derived(reach.way === "one_home" && isChange);
   const needsChoice = $derived(reach.way === "none" || reach.needs_relay || mayOutgrowHomeNetwork);
   const offersHomeNetwork = $derived(reach.way === "none" || reach.way === "untested");
-  const hasNoInvitation = $derived(invites && (reach.way === "none" || reach.way === "checking"));
+  const hasNoInvitation = $derived(invites && !WORKING_WAYS.includes(reach.way));
   let relay = $state("");
   let choseHomeNetwork = $state(false);
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { LogLevel, LogLine } from "$api";
+  import { LOG_LEVELS, type LogLevel, type LogLine } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -12,7 +12,7 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { explanation, logText } from "../../model/log-text";
-  import { LEVELS, LogModel } from "../../model/logs.svelte";
+  import { LogModel } from "../../model/logs.svelte";
 
   /**
    * The node's live log, with filters. Clicking a line explains it. `about` is a slot from the URL, such as a duty's
@@ -62,7 +62,7 @@
     <label>
       <span>{t("logs.level")}</span>
       <select bind:value={level}>
-        {#each LEVELS as option (option)}<option value={option}>{t(`logs.level.${option}`)}</option>{/each}
+        {#each LOG_LEVELS as option (option)}<option value={option}>{t(`logs.level.${option}`)}</option>{/each}
       </select>
     </label>
     <label>

@@ -1,4 +1,6 @@
 <script lang="ts">
+  import { MAX_NAME_BYTES } from "$api";
+
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Form from "../../components/Form.svelte";
@@ -7,9 +9,6 @@
   import { keepDraft } from "../../model/draft.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import Saved from "./Saved.svelte";
-
-  /** The name's maximum length, in UTF-8 bytes. */
-  const MAX_BYTES = 32;
 
   /** The settings card for the name that other operators see. */
   const app = useApp();
@@ -27,7 +26,7 @@
 
   const savedName = $derived(settings.reply?.settings.nickname ?? "");
   const name = $derived(typed ?? savedName);
-  const bytesLeft = $derived(MAX_BYTES - new TextEncoder().encode(name.trim()).length);
+  const bytesLeft = $derived(MAX_NAME_BYTES - new TextEncoder().encode(name.trim()).length);
   const changed = $derived(name.trim() !== savedName);
   const fits = $derived(bytesLeft >= 0);
 

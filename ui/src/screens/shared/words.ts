@@ -1,6 +1,6 @@
 // Formats and parses the amounts and member names of a shared stake. A "part" is a member's contribution, in gwei.
 
-import type { SharedMember, SharedStakeView } from "$api";
+import { ETHER, type SharedMember, type SharedStakeView } from "$api";
 
 import type { ShapeName } from "../../components/shape-name";
 import { names, short } from "../../lib/format";
@@ -8,7 +8,6 @@ import { t } from "../../lib/messages";
 import { amount, change } from "../../lib/money";
 import { valueOf } from "../stake/transaction";
 
-const ETHER = { symbol: "ETH", gwei: 1_000_000_000 };
 export const WEI_IN_GWEI = 1_000_000_000n;
 
 /** Formats wei as a rounded ETH amount. `null` is shown as "unknown", never as zero. */

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { DepositCheck, StakeKind, WalletResult } from "$api";
+  import { PAYING_KINDS, type DepositCheck, type StakeKind, type WalletResult } from "$api";
   import { onDestroy, onMount } from "svelte";
 
   import Button from "../../components/Button.svelte";
@@ -80,7 +80,7 @@
   let isSent = $state(false);
   /** Whether the user chose to go straight to the browser wallet. */
   let direct = $state(false);
-  const isPayment = $derived(kind === "deposit" || kind === "add");
+  const isPayment = $derived(PAYING_KINDS.includes(kind));
   /** A payer proves the withdrawal address by sending from it. Otherwise, they have to paste it. */
   const needsAddress = $derived(way !== "sender" || paysOtherwise);
   /** Who the deposit file is for, if the user wants a file instead of a transaction. */

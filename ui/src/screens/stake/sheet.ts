@@ -1,19 +1,9 @@
 // Checks that the transaction which goes to a wallet is the one that the user confirmed. A "sheet" is the node's
 // summary of a transaction (amount, sender, recipient and warnings), which the confirmation dialog shows.
 
-import type { SsvPrepared, StakeKind, TransactionSheet, UiError } from "$api";
+import { PUBLIC_NETWORKS, type SsvPrepared, type StakeKind, type TransactionSheet, type UiError } from "$api";
 
 import { t } from "../../lib/messages";
-
-/** The public networks, with their chain IDs and whether they're testnets. */
-const NETWORKS = [
-  { name: "mainnet", chain: 1, test: false },
-  { name: "gnosis", chain: 100, test: false },
-  { name: "hoodi", chain: 560_048, test: true },
-  { name: "sepolia", chain: 11_155_111, test: true },
-  { name: "chiado", chain: 10_200, test: true },
-  { name: "goerli", chain: 5, test: true },
-];
 
 /** The node's description of a transaction. Older nodes don't send a `sheet`. */
 export type Explanation = {
@@ -43,7 +33,7 @@ export function isAsRead(read: TransactionSheet | undefined, final: TransactionS
 
 /** The name of a public network, or the chain ID of any other. */
 export function networkOf(chain: number): string {
-  return NETWORKS.find((known) => known.chain === chain)?.name ?? String(chain);
+  return PUBLIC_NETWORKS.find((known) => known.chain === chain)?.name ?? String(chain);
 }
 
 /**
@@ -60,10 +50,10 @@ export type Confirmed = { network: string; test: boolean; sheet: TransactionShee
 
 /** Whether the user's confirmation allows a transaction on this chain. */
 export function allowsChain({ network, test, sheet, byServer }: Confirmed, chain: number): boolean {
-  const named = NETWORKS.find(({ name }) => name === network);
+  const named = PUBLIC_NETWORKS.find(({ name }) => name === network);
   const isOtherNetwork = named !== undefined && named.chain !== chain;
 
-  const hasRealMoney = NETWORKS.some((known) => known.chain === chain && !known.test);
+  const hasRealMoney = PUBLIC_NETWORKS.some((known) => known.chain === chain && !known.test);
   const isDisguisedAsTestnet = test && hasRealMoney;
 
   // If a server only sends sentences instead of a sheet, the app has no amount that it can check.
