@@ -1,6 +1,7 @@
 //! Checks of the sources, the documents and the installers. No test starts a node.
 
 mod architecture;
+mod audit_guide;
 mod citations;
 mod claims;
 mod installers;
