@@ -359,6 +359,12 @@ impl ClusterState {
                         if *other_chain { cluster.other_chain.saturating_add(1) } else { 0 };
                 }
 
+                // The result depends on whether the duty was due during a wait, and the view may not
+                // have been updated since then.
+                if matches!(report, DutyEvent::Finished { .. }) {
+                    self.show_wait(cluster, spec, now);
+                }
+
                 let result = self.duty_log.apply(spec?, &report, &cluster.seats);
                 if let Some(DutyResult::Finished(duty)) = &result {
                     self.epochs.add_result(spec?, duty);

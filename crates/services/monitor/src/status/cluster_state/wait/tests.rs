@@ -195,6 +195,17 @@ fn program_that_keeps_signing_ends_the_calm_and_its_votes_never_count() {
 }
 
 #[test]
+fn duty_of_a_handover_never_counts_even_if_it_ends_before_the_view_is_updated() {
+    let mut node = Node::new(FEATURES);
+    node.apply(START, ClusterEvent::SigningReadiness(ASKING));
+    node.fail(Duty::attester(Slot::new(START + 1)));
+
+    node.is_calm(START + 3, ASKING);
+    node.fail(Duty::attester(Slot::new(START + SLOTS)));
+    assert_eq!(node.listed(), [0; 0]);
+}
+
+#[test]
 fn wait_is_calm_only_until_its_announced_end_and_hides_no_miss() {
     for features in [FEATURES, &[Feature::OperatorKey]] {
         let mut node = Node::new(features);
