@@ -1,8 +1,8 @@
 //! A runner of another protocol, without a cluster lock, next to those of Obol's.
 
-use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Once};
+use std::{io, panic};
 
 use futures::future::BoxFuture;
 use hearth_api::client::Client;
@@ -17,7 +17,7 @@ use hearth_node::{Clusters, Control, Duties, Opening, RunError, Runner, RunnerKi
 use hearth_settings::Settings;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
-use hearth_testkit::operator;
+use hearth_testkit::{LATE, operator};
 use hearth_tests::{
     GENESIS_FORK_VERSION, create_cluster, free_ports, new_chain, output_text, pubkeys, run,
     wait_for_view,
@@ -122,6 +122,22 @@ impl Runner for Committee {
     }
 }
 
+/// Fails the test binary if a node in this process panics. The other tests share the process, and
+/// their timeouts must still get a retry.
+fn report_panics_of_nodes() {
+    static INSTALLED: Once = Once::new();
+    INSTALLED.call_once(|| {
+        let print = panic::take_hook();
+        hearth_sim::test_faults::report_panics();
+        let report = panic::take_hook();
+
+        panic::set_hook(Box::new(move |panic| {
+            let is_late = panic.payload_as_str().is_some_and(|message| message.contains(LATE));
+            if is_late { print(panic) } else { report(panic) }
+        }));
+    });
+}
+
 /// Node in this process, with a committee.
 struct Node {
     window: Client,
@@ -133,7 +149,7 @@ struct Node {
 
 impl Node {
     async fn start(folder: &Path, committee: Committee) -> Self {
-        hearth_sim::test_faults::report_panics();
+        report_panics_of_nodes();
         let beacon = Server::start(SharedChain::new(Chain::new(new_chain(12_000, 32), Vec::new())));
         let beacon = beacon.await.expect("a port is free");
         let metrics = free_ports(1)[0];
