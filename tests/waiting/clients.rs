@@ -15,9 +15,9 @@ use std::path::Path;
 
 use hearth_api::beacons::BeaconState;
 use hearth_api::clients::{ClientsStage, ClientsView};
-use hearth_api::duty::Mark;
-use hearth_api::view::NodeView;
+use hearth_api::view::{NodeView, OperatorStatus};
 use hearth_clients::Fork;
+use hearth_testkit::LATE;
 use hearth_testkit::network::works;
 use hearth_tests::publisher::{Publisher, archive};
 use hearth_tests::wait_for_view;
@@ -486,7 +486,8 @@ fn client_that_only_prints_its_help_gives_way_to_the_old_one_with_its_data() {
 #[ignore = "waits for agreed absences: `cargo xtask test --long` runs it"]
 fn version_that_exits_reaches_one_of_four_operators() {
     isolated(async {
-        let mut computer = Computer::new(4).await;
+        // Operators only take turns while their cluster works, so a busy machine must keep up.
+        let mut computer = Computer::with_slot_ms(4, 4_000).await;
         let mut windows = Vec::new();
         for operator in 1..=4 {
             let mut window = computer.start(operator, &[]).await;
@@ -494,14 +495,11 @@ fn version_that_exits_reaches_one_of_four_operators() {
             ready(&mut window).await;
             windows.push(window);
         }
-        // A node that isn't signing yet has no duty to miss, and so doesn't wait for its turn.
-        let signs = |view: &NodeView| {
-            view.clusters.iter().any(|cluster| {
-                cluster.refuses.is_none() && cluster.strip.iter().any(|it| it.mark == Mark::Done)
-            })
+        let all_sign = |view: &NodeView| {
+            view.clusters.iter().any(|cluster| cluster.seats.iter().all(OperatorStatus::signs))
         };
         for window in &mut windows {
-            wait_for_view(window, "a node that signs", signs).await;
+            wait_for_view(window, "four operators that sign", all_sign).await;
         }
 
         release(&mut computer, true);
@@ -517,7 +515,12 @@ fn version_that_exits_reaches_one_of_four_operators() {
             let view = clients_are(window, "the old version", geth_is("1.0.0")).await;
             reached += usize::from(has_failed(&view.node.clients.unwrap()));
         }
-        assert_eq!(reached, 1);
+
         assert!(computer.cluster.chain.lock().slashable_pairs().is_empty());
+        for operator in 1..=4 {
+            let was_idle = computer.cluster.log(operator).contains("updating client out of turn");
+            assert!(!was_idle, "{LATE} the cluster had stopped for operator {operator}");
+        }
+        assert_eq!(reached, 1);
     });
 }

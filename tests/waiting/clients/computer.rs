@@ -43,9 +43,13 @@ pub(crate) async fn until(what: &str, condition: impl Fn() -> bool) {
 impl Computer {
     /// Creates a cluster whose nodes have no beacon node. None of them runs.
     pub(crate) async fn new(operators: usize) -> Self {
+        Self::with_slot_ms(operators, 2_000).await
+    }
+
+    pub(crate) async fn with_slot_ms(operators: usize, slot_ms: u64) -> Self {
         let system_disk = LargeDisk::mount();
-        let plan =
-            TestCluster::with_operators(operators).validators(1).slot_ms(2_000).slots_per_epoch(2);
+        let plan = TestCluster::with_operators(operators).validators(1);
+        let plan = plan.slot_ms(slot_ms).slots_per_epoch(2);
         let cluster = plan.below(system_disk.path()).create().await;
         let publisher = Publisher::start();
         let geth = publisher.file("geth.tar.gz", archive("geth-linux/geth", &stand_in()));

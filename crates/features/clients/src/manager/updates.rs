@@ -223,6 +223,10 @@ impl<H: Host> Manager<H> {
                     self.run.updating.turns.insert(layer, turn);
                     continue;
                 }
+                tracing::info!(
+                    client = setup.client(layer).package.name(),
+                    "updating client out of turn, because this node has nothing to sign"
+                );
             }
 
             setup.replace(layer, now_ms);
