@@ -2,6 +2,7 @@
 
 use hearth_api::alerts::Severity;
 use hearth_api::deposit::DepositQueue;
+use hearth_text::text;
 use hearth_types::{DAY_MS, DutyKind, HOUR_MS, MINUTE_MS};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
@@ -70,24 +71,24 @@ fn grouped(number: u32) -> String {
 }
 
 /// Name of a duty in a sentence.
-pub(crate) const fn duty(kind: DutyKind) -> &'static str {
+pub(crate) fn duty(kind: DutyKind) -> String {
     match kind {
-        DutyKind::Proposer => "block proposal",
-        DutyKind::Attester => "attestation",
-        DutyKind::Signature => "signature",
-        DutyKind::Exit => "voluntary exit",
-        DutyKind::BuilderRegistration => "builder registration",
-        DutyKind::Randao => "RANDAO reveal",
-        DutyKind::PrepareAggregator => "selection proof",
-        DutyKind::Aggregator => "aggregation",
-        DutyKind::SyncMessage => "sync committee message",
-        DutyKind::Payload => "execution payload",
-        DutyKind::PayloadAttestation => "payload attestation",
-        DutyKind::ProposerPreferences => "proposer preferences",
-        DutyKind::BuilderAuth => "builder request",
-        DutyKind::PrepareSyncContribution => "sync committee selection proof",
-        DutyKind::SyncContribution => "sync committee contribution",
-        DutyKind::InfoSync => "infosync",
+        DutyKind::Proposer => text!("common.duty.proposer"),
+        DutyKind::Attester => text!("common.duty.attester"),
+        DutyKind::Signature => text!("common.duty.signature"),
+        DutyKind::Exit => text!("common.duty.exit"),
+        DutyKind::BuilderRegistration => text!("common.duty.builder_registration"),
+        DutyKind::Randao => text!("common.duty.randao"),
+        DutyKind::PrepareAggregator => text!("common.duty.prepare_aggregator"),
+        DutyKind::Aggregator => text!("common.duty.aggregator"),
+        DutyKind::SyncMessage => text!("common.duty.sync_message"),
+        DutyKind::Payload => text!("common.duty.payload"),
+        DutyKind::PayloadAttestation => text!("common.duty.payload_vote"),
+        DutyKind::ProposerPreferences => text!("common.duty.proposer_preferences"),
+        DutyKind::BuilderAuth => text!("common.duty.builder_auth"),
+        DutyKind::PrepareSyncContribution => text!("common.duty.prepare_sync_contribution"),
+        DutyKind::SyncContribution => text!("common.duty.sync_contribution"),
+        DutyKind::InfoSync => text!("common.duty.info_sync"),
     }
 }
 

@@ -1,9 +1,19 @@
-// Looks up the UI's texts, which are stored by key in `ui/messages`.
+// Looks up the UI's texts, which are stored by key in `ui/messages`. Texts that the CLI shows too are in the node's
+// file, under keys that start with `common.`.
 
-import texts from "$messages";
+import appTexts from "$messages";
+
+import nodeTexts from "../../messages/en.node.json";
+
+type CommonKey = Extract<keyof typeof nodeTexts, `common.${string}`>;
 
 /** The key of a text. Using an unknown key is a compile error. */
-export type MessageKey = keyof typeof texts;
+export type MessageKey = keyof typeof appTexts | CommonKey;
+
+const commonTexts = Object.fromEntries(Object.entries(nodeTexts).filter(([key]) => key.startsWith("common.")));
+
+/** Every text that the UI can show. */
+export const texts = { ...commonTexts, ...appTexts } as Record<MessageKey, string>;
 
 type Counted<Key> = Key extends `${infer Stem}.one` ? Stem : never;
 /** The key of a text that has singular and plural forms, without its `.one` or `.other` suffix. */

@@ -12,6 +12,7 @@ import {
   type OperatorStatus,
 } from "$api";
 
+import { capitalized } from "../lib/format";
 import { t } from "../lib/messages";
 import { operatorName } from "./words";
 
@@ -29,7 +30,7 @@ export const PARTS = [
 ] as const satisfies readonly Dependency[];
 
 export function partWord(on: Dependency): string {
-  return t(`dependency.${on}`);
+  return capitalized(t(`common.dependency.${on}`));
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Fit, UpdateState } from "$api";
 
-import { when } from "../lib/format";
+import { capitalized, when } from "../lib/format";
 import { t } from "../lib/messages";
 import { unreachable } from "../lib/unreachable";
 
@@ -8,9 +8,9 @@ import { unreachable } from "../lib/unreachable";
 export function updateSentence(state: UpdateState, version: string, nowMs: number): string {
   switch (state.kind) {
     case "unavailable":
-      return t("updates.unavailable");
+      return t("common.update.unavailable");
     case "current":
-      return t("updates.current");
+      return t("common.update.current");
     case "available":
       return t("updates.available", { version });
     case "skipped":
@@ -19,14 +19,14 @@ export function updateSentence(state: UpdateState, version: string, nowMs: numbe
       return t("updates.fetching", { version, percent: state.percent });
     case "waiting":
       return state.until_ms === null
-        ? t("updates.waiting")
-        : t("updates.waitingUntil", { at: when(state.until_ms, nowMs) });
+        ? t("common.update.waiting")
+        : t("common.update.waitingUntil", { at: when(state.until_ms, nowMs) });
     case "restarting":
-      return t("updates.restarting");
+      return t("common.update.restarting");
     case "trial":
-      return t("updates.trial", { from: state.from });
+      return t("common.update.trial", { from: state.from });
     case "installed":
-      return t("updates.installed", { version: state.version });
+      return t("common.update.installed", { version: state.version });
     default:
       return unreachable(state);
   }
@@ -40,5 +40,5 @@ export function isInstalled(state: UpdateState, release: string): boolean {
 }
 
 export function fitWord(fit: Fit): string {
-  return t(`fit.${fit}`);
+  return fit === "unknown" ? t("fit.unknown") : capitalized(t(`common.fit.${fit}`));
 }

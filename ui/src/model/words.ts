@@ -15,8 +15,10 @@ import type {
   ConnectionPath,
   OperatorStatus,
   Severity,
+  ValidatorStage,
 } from "$api";
 
+import { capitalized } from "../lib/format";
 import { hasText, t } from "../lib/messages";
 import { unreachable } from "../lib/unreachable";
 
@@ -47,22 +49,22 @@ export function operatorWaits({ self_report }: OperatorStatus): boolean {
 
 /** Returns the label for an operator's state. Pass `null` if the node's status is out of date. */
 export function operatorStateWord(seat: OperatorStatus | null): string {
-  if (seat === null) return t("operatorState.unknown");
+  if (seat === null) return t("common.operator.unknown");
   const { state, connected, self_report } = seat;
   if (state === "unknown" && connected === true) return t("operatorState.connected");
   if (state === "not_signing" && operatorWaits(seat)) {
     const percent = self_report?.percent ?? null;
-    return percent === null ? t("operatorState.waits") : t("operatorState.syncs", { percent });
+    return percent === null ? t("common.operator.waits") : t("operatorState.syncs", { percent });
   }
-  return t(`operatorState.${state}`);
+  return state === "not_signing" ? t("operatorState.not_signing") : t(`common.operator.${state}`);
 }
 
 export function pathWord(path: ConnectionPath): string {
-  return t(`path.${path}`);
+  return path === "none" ? t("path.none") : t(`common.path.${path}`);
 }
 
 export function dutyKind(kind: DutyKind): string {
-  return t(`duty.${kind}`);
+  return capitalized(t(`common.duty.${kind}`));
 }
 
 /** Result of a duty. `delay` is the inclusion delay in slots, if known. */
@@ -82,7 +84,7 @@ export function markWord(mark: Mark, delay: number | null): string {
 }
 
 export function stageWord(stage: DutyStage): string {
-  return t(`stage.${stage}`);
+  return t(`common.stage.${stage}`);
 }
 
 export function severityWord(severity: Severity): string {
@@ -94,7 +96,14 @@ export function channelWord(kind: ChannelKind): string {
 }
 
 export function beaconWord(state: BeaconState): string {
-  return t(`beacon.${state}`);
+  if (state === "unknown" || state === "ready" || state === "outdated") return t(`beacon.${state}`);
+  return capitalized(t(`common.beacon.${state}`));
+}
+
+export function validatorStageWord(stage: ValidatorStage): string {
+  if (stage === "unknown" || stage === "not_deposited" || stage === "pending")
+    return t(`validator.stageLabel.${stage}`);
+  return capitalized(t(`common.validator.${stage}`));
 }
 
 export function healthWord(flame: HealthState): string {

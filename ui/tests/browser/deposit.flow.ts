@@ -145,7 +145,7 @@ describe("the payer of a deposit", () => {
       await page.waitForSelector("text=2 nodes can't perform duties yet");
       await page.waitForSelector("p:has-text('Priya'):has-text('still syncing')");
       await page.waitForSelector("p:has-text('Maya'):has-text('is offline')");
-      await page.waitForSelector("p:has-text('Tomás'):has-text('uses different software')");
+      await page.waitForSelector("p:has-text('Tomás'):has-text('runs a different client')");
     }));
 
   test("cannot deposit while the node does not see the deposits of others", () =>

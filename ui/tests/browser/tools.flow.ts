@@ -122,7 +122,7 @@ describe("a user who looks for a problem", () => {
     within({ at: "/about", scenario: "release" }, async (window) => {
       const { page } = window;
       await page.getByText("Hearth 0.2.0 is available.").waitFor();
-      await page.getByRole("row", { name: /Tomás charon v1\.2\.0 Needs to update first/ }).waitFor();
+      await page.getByRole("row", { name: /Tomás charon v1\.2\.0 Must update first/ }).waitFor();
       await page.getByText("Stable releases").waitFor();
       await page.getByRole("switch", { name: "Get preview releases" }).click();
       await page.getByRole("switch", { name: "Get preview releases", checked: true }).waitFor();

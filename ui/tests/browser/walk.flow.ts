@@ -172,7 +172,7 @@ test.runIf(program !== undefined)(
       await each(four, (one) => go(one, "/").then(() => sees(one, "4 of 4 online")));
 
       await sam.page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
-      await sees(sam, "Maya doesn't have a tested backup.");
+      await sees(sam, "Maya's node has no tested backup.");
       await sees(sam, "You can deposit once the checklist is complete.");
       await backUp(maya);
       await press(sam, "Use the launchpad");

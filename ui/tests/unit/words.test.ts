@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-import texts from "$messages";
 import { expect, test } from "vitest";
 
+import { texts } from "../../src/lib/messages";
 import { TERMS } from "../../src/model/glossary";
 
 function sources(folder: string): string {

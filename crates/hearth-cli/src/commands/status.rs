@@ -29,6 +29,7 @@ use hearth_api::view::{
     OperatorStatus,
 };
 use hearth_status::{NodeVerdict, node_verdict};
+use hearth_text::text;
 use hearth_types::ClockAccuracy;
 
 use crate::node::{NodeArguments, run_node_command};
@@ -459,13 +460,16 @@ const fn mark(mark: Mark) -> char {
 
 /// One operator's row: its number, state and name, followed by details of its connection.
 fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
+    let cell = |word: &str| format!("{word:<7}");
     let state = match seat.state {
-        OperatorState::Here => Tone::Good.paint("online "),
-        OperatorState::Slow => Tone::Warning.paint("slow   "),
-        OperatorState::NotSigning if seat.waits() => Tone::Warning.paint("waiting"),
-        OperatorState::NotSigning => Tone::Warning.paint("idle   "),
-        OperatorState::Offline => Tone::Bad.paint("offline"),
-        OperatorState::Unknown => "unknown".to_owned(),
+        OperatorState::Here => Tone::Good.paint(&cell(&text!("common.operator.here"))),
+        OperatorState::Slow => Tone::Warning.paint(&cell(&text!("common.operator.slow"))),
+        OperatorState::NotSigning if seat.waits() => {
+            Tone::Warning.paint(&cell(&text!("common.operator.waits")))
+        }
+        OperatorState::NotSigning => Tone::Warning.paint(&cell("idle")),
+        OperatorState::Offline => Tone::Bad.paint(&cell(&text!("common.operator.dark"))),
+        OperatorState::Unknown => cell(&text!("common.operator.unknown")),
     };
 
     let mut facts = Vec::new();
@@ -481,12 +485,11 @@ fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
         (None, _) => {}
     }
 
-    match (seat.path, seat.rtt_ms) {
-        (ConnectionPath::Direct, Some(rtt)) => facts.push(format!("direct, {rtt} ms")),
-        (ConnectionPath::Direct, None) => facts.push("direct".into()),
-        (ConnectionPath::Relay, Some(rtt)) => facts.push(format!("through a relay, {rtt} ms")),
-        (ConnectionPath::Relay, None) => facts.push("through a relay".into()),
-        (ConnectionPath::None, _) => {}
+    let rtt = seat.rtt_ms.map(|rtt| format!(", {rtt} ms")).unwrap_or_default();
+    match seat.path {
+        ConnectionPath::Direct => facts.push(text!("common.path.direct") + &rtt),
+        ConnectionPath::Relay => facts.push(text!("common.path.relay") + &rtt),
+        ConnectionPath::None => {}
     }
     if let (Some(client), Some(version)) = (&seat.client, &seat.version) {
         facts.push(format!("{client} {version}"));
@@ -503,18 +506,18 @@ fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
         .to_owned()
 }
 
-pub(crate) const fn beacon_state(state: BeaconState) -> &'static str {
+pub(crate) fn beacon_state(state: BeaconState) -> String {
     match state {
-        BeaconState::Unknown => "not checked yet",
-        BeaconState::Ready => "ready",
-        BeaconState::NoExecution => "no execution client",
-        BeaconState::Stalled => "not receiving new blocks",
-        BeaconState::Refusing => "failing duty requests",
-        BeaconState::Syncing => "syncing",
-        BeaconState::OtherNetwork => "on a different network",
-        BeaconState::Outdated => "needs an update for the current network upgrade",
-        BeaconState::Silent => "not responding",
-        BeaconState::UnexpectedResponse => "unexpected response",
+        BeaconState::Unknown => "not checked yet".into(),
+        BeaconState::Ready => "ready".into(),
+        BeaconState::NoExecution => text!("common.beacon.no_execution"),
+        BeaconState::Stalled => text!("common.beacon.stalled"),
+        BeaconState::Refusing => text!("common.beacon.refusing"),
+        BeaconState::Syncing => text!("common.beacon.syncing"),
+        BeaconState::OtherNetwork => text!("common.beacon.other_network"),
+        BeaconState::Outdated => "needs an update for the current network upgrade".into(),
+        BeaconState::Silent => text!("common.beacon.silent"),
+        BeaconState::UnexpectedResponse => text!("common.beacon.unexpected_response"),
     }
 }
 
@@ -522,7 +525,7 @@ pub(crate) const fn beacon_state(state: BeaconState) -> &'static str {
 pub(crate) fn beacon_line(beacon: &BeaconView) -> String {
     let state = match beacon.unexpected {
         Some(response) => response.describe(ClientApi::Beacon),
-        None => beacon_state(beacon.state).to_owned(),
+        None => beacon_state(beacon.state),
     };
     let latency = beacon.latency_ms.map(|ms| format!(", {ms} ms")).unwrap_or_default();
     let version =

@@ -18,6 +18,7 @@ use hearth_api::updates::{
     Fit, Installation, OperatorVersion, ReleaseView, UpdateChoice, UpdateRequest, UpdateState,
     UpdatesView,
 };
+use hearth_text::text;
 
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
@@ -219,32 +220,20 @@ fn text(updates: &UpdatesView, now_ms: u64) -> String {
 /// Describes an update's state in a sentence.
 fn state(state: &UpdateState, now_ms: u64) -> String {
     match state {
-        UpdateState::Unavailable => {
-            "This build doesn't check for updates, because its publisher hasn't configured an update URL."
-                .into()
-        }
-        UpdateState::Current => "No newer release was found.".into(),
+        UpdateState::Unavailable => text!("common.update.unavailable"),
+        UpdateState::Current => text!("common.update.current"),
         UpdateState::Available => "A newer release is available.".into(),
         UpdateState::Skipped => {
             "A newer release is available, but you skipped it or it failed on this computer.".into()
         }
         UpdateState::Fetching { percent } => format!("Downloading the new version: {percent}%."),
         UpdateState::Waiting { until_ms: Some(until_ms) } => {
-            format!("The node will restart into the new version after {}.", moment(*until_ms, now_ms))
+            text!("common.update.waitingUntil", at = moment(*until_ms, now_ms))
         }
-        UpdateState::Waiting { until_ms: None } => {
-            "The node will restart into the new version as soon as no duty is at risk.".into()
-        }
-        UpdateState::Restarting => "The node is restarting into the new version.".into(),
-        UpdateState::Trial { from } => {
-            format!(
-                "The new version is running. If its duties fail for two epochs, Hearth will roll back to \
-                 {from}."
-            )
-        }
-        UpdateState::Installed { version } => {
-            format!("{version} is installed. The node will use it after a restart.")
-        }
+        UpdateState::Waiting { until_ms: None } => text!("common.update.waiting"),
+        UpdateState::Restarting => text!("common.update.restarting"),
+        UpdateState::Trial { from } => text!("common.update.trial", from),
+        UpdateState::Installed { version } => text!("common.update.installed", version),
     }
 }
 
@@ -265,9 +254,7 @@ fn release_text(release: &ReleaseView) -> String {
         Installation::Command { command } => {
             lines.push(format!("  To install it: {}", output::plain(command)))
         }
-        Installation::ByHand => {
-            lines.push("  Install it the same way you installed Hearth.".into())
-        }
+        Installation::ByHand => lines.push(format!("  {}", text!("common.update.byHand"))),
     }
     lines.join("\n")
 }
@@ -276,9 +263,9 @@ fn release_text(release: &ReleaseView) -> String {
 fn operator(operator: &OperatorVersion) -> String {
     let OperatorVersion { cluster, name, program, fits, .. } = operator;
     let fits = match fits {
-        Fit::Works => "compatible",
-        Fit::TooOld => "must update first",
-        Fit::Unknown => "compatibility unknown",
+        Fit::Works => text!("common.fit.works"),
+        Fit::TooOld => text!("common.fit.too_old"),
+        Fit::Unknown => "compatibility unknown".into(),
     };
     format!("  {name} in {cluster}: {}, {fits}", program.as_deref().unwrap_or("unknown version"))
 }

@@ -16,7 +16,7 @@ import {
   type TaskSubject,
 } from "$api";
 
-import { names } from "../../lib/format";
+import { capitalized, names } from "../../lib/format";
 import { count, t } from "../../lib/messages";
 import { isAwaited } from "../../screens/exit/exit";
 import { isOpen } from "../alerts";
@@ -141,7 +141,7 @@ function signingTasks(cluster: ClusterView, { view, nowMs }: Known): OwnerTask[]
 function beaconNodeTasks(view: NodeView): OwnerTask[] {
   const { state } = view.node;
   if (state.kind === "starting" && view.beacons.some((one) => one.state === "other_network")) {
-    const text = `${state.waiting_for.charAt(0).toUpperCase()}${state.waiting_for.slice(1)}.`;
+    const text = `${capitalized(state.waiting_for)}.`;
     return [task(null, "critical", { kind: "beacon_node" }, text)];
   }
 

@@ -11,6 +11,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { CLIENTS_STEPS, isOnTheWay } from "../../model/clients";
+  import { partWord } from "../../model/diversity";
   import { Query } from "../../model/query.svelte";
   import ChangeDialog from "./ChangeDialog.svelte";
   import ClientLog from "./ClientLog.svelte";
@@ -171,7 +172,7 @@
     <Card quiet title={`${name} ${version ?? t("ownClients.ownDownload")}`}>
       <div class="stack">
         <Facts
-          facts={[{ term: t(`ownClients.layer.${layer}`), value: describeState(client) }, ...changedOptions(client)]}
+          facts={[{ term: partWord(`${layer}_client`), value: describeState(client) }, ...changedOptions(client)]}
         />
         <div class="buttons gap-2">
           <Button small onclick={() => (dialog = { log: client })}>{t("logs.title")}</Button>

@@ -17,6 +17,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { filledIn } from "../../model/clients";
+  import { partWord } from "../../model/diversity";
   import { Query } from "../../model/query.svelte";
   import Choice from "./Choice.svelte";
   import Release from "./Release.svelte";
@@ -174,7 +175,7 @@
           <div>
             <strong>{name} {version}</strong>
             <span class="small muted">
-              {t("ownClients.licensed", { name: t(`ownClients.layer.${layer}`), license })}
+              {t("ownClients.licensed", { name: partWord(`${layer}_client`), license })}
             </span>
             {#if release}<Release {name} {release} />{/if}
           </div>
@@ -209,7 +210,7 @@
           />
           {#each offer.clients as { layer, name, alternatives } (layer)}
             <Choice
-              label={t(`ownClients.layer.${layer}`)}
+              label={partWord(`${layer}_client`)}
               names={[name, ...alternatives].sort()}
               value={chosenClients[layer] ?? name}
               onchange={(other) => {

@@ -7,6 +7,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { filledIn } from "../../model/clients";
+  import { partWord } from "../../model/diversity";
   import { Query } from "../../model/query.svelte";
   import ChangeDialog from "./ChangeDialog.svelte";
   import Choice from "./Choice.svelte";
@@ -55,7 +56,7 @@
   order={{ kind: "switch", client: version === "" ? name : `${name}@${version}`, programs }}
   {onclose}
 >
-  <Choice label={t(`ownClients.layer.${client.layer}`)} {names} value={name} onchange={chooseClient} />
+  <Choice label={partWord(`${client.layer}_client`)} {names} value={name} onchange={chooseClient} />
   <Disclosure title={t("ownClients.useOwn")} open={client.version === null}>
     <TextField
       label={t("ownClients.version")}

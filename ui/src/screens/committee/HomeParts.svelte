@@ -4,6 +4,7 @@
   import Disclosure from "../../components/Disclosure.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
+  import { partWord } from "../../model/diversity";
   import { TYPED_PARTS } from "../ssv/choice";
   import type { Professionals } from "./professionals.svelte";
   import { seatTitle } from "./seat-title";
@@ -34,7 +35,7 @@
           <div class="columns">
             {#each TYPED_PARTS as dependency (dependency)}
               <TextField
-                label={t(`dependency.${dependency}`)}
+                label={partWord(dependency)}
                 bind:value={
                   () => plan.part(operator, dependency),
                   (typed) => {

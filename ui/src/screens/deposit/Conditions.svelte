@@ -59,7 +59,7 @@
     <div>
       <strong>{chainSummary(cluster)}</strong>
       {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p>
-          <strong>{operatorTitle(seat)}</strong>
+          <strong>{t("deposit.nodeOf", { name: operatorTitle(seat) })}</strong>
           {chainWord(seat, ownComputers.t)}
         </p>{/each}
     </div>

@@ -6,8 +6,8 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import { operatorName, operatorTitle } from "../../model/words";
-  import { backupOf, lockWord, needsConfirmation } from "./deposit";
+  import { operatorTitle } from "../../model/words";
+  import { backupOf, backupWord, lockWord, needsConfirmation } from "./deposit";
 
   /**
    * Part of the pre-deposit checklist. Lists the other operators whose nodes haven't shown that they have the same
@@ -41,10 +41,8 @@
   {@const statement = t(about === "lock" ? "lock.confirm" : "deposit.hasBackup", { name })}
   <div class="row">
     <p>
-      <strong>{name}</strong>
-      {about === "lock" || backup === "tested"
-        ? lockText(seat)
-        : t(`backup.state.${backup}`, { name: operatorName(seat) })}
+      <strong>{t("deposit.nodeOf", { name })}</strong>
+      {about === "lock" ? lockText(seat) : backupWord(seat)}
     </p>
     {#if about === "lock" ? needsConfirmation(seat) : backup === "not_reported"}
       <Button

@@ -22,7 +22,7 @@ import {
 import { t } from "../../lib/messages";
 import { blocksAnother, stakeOf } from "../../model/stake";
 import type { KnownValidator } from "../../model/validator-names";
-import { operatorName, operatorTitle } from "../../model/words";
+import { isOnline, operatorName, operatorTitle } from "../../model/words";
 import type { PaymentWay } from "../stake/order.svelte";
 
 /** The amount of each validator's next deposit, or `null` if no deposit is due. */
@@ -116,7 +116,18 @@ export function hasBackup(seat: OperatorStatus): boolean {
 
 /** Describes the state of an operator's cluster lock and key share, including what to do next. */
 export function lockWord(seat: OperatorStatus): string {
-  return t(`lock.state.${seat.lock}`, { name: operatorName(seat) });
+  if (seat.lock === "unknown" && isOnline(seat)) return t("common.lockCheck.connected");
+
+  const state = t(`common.lockCheck.${seat.lock}`);
+  if (!needsConfirmation(seat)) return state;
+  return `${state} ${t(seat.lock === "older_version" ? "lock.orCompare" : "lock.compare", { name: operatorName(seat) })}`;
+}
+
+/** Describes the state of another operator's backup, including what to do next. */
+export function backupWord(seat: OperatorStatus): string {
+  const backup = backupOf(seat);
+  const state = t(`common.backupCheck.${backup}`);
+  return backup === "not_reported" ? `${state} ${t("deposit.checkWith", { name: operatorName(seat) })}` : state;
 }
 
 /**

@@ -33,7 +33,9 @@ export function queueProgress({ place, active_ms }: DepositQueue, nowMs: number)
 
 /** Describes whether an operator's node is synced, including what to do next. */
 export function chainWord(seat: OperatorStatus, textOf = t): string {
-  return textOf(`chainCheck.state.${seat.chain}`, { name: operatorName(seat) });
+  const name = operatorName(seat);
+  const state = textOf(`common.chainCheck.${seat.chain}`, { name });
+  return seat.chain === "offline" ? `${state} ${textOf("deposit.checkWith", { name })}` : state;
 }
 
 /** Whether a deposit has to wait because this operator's node isn't ready for duties. */

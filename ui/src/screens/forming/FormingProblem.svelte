@@ -4,7 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Notice from "../../components/Notice.svelte";
   import RawDetails from "../../components/RawDetails.svelte";
-  import { names } from "../../lib/format";
+  import { capitalized, names } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { seatName, silentOperators } from "./words";
@@ -29,9 +29,7 @@
   const problem = $derived(forming.trouble ?? "");
 
   /** The node's message, with a capital letter and a final period. */
-  const sentence = $derived(
-    `${problem.slice(0, 1).toUpperCase()}${problem.slice(1)}${problem.endsWith(".") ? "" : "."}`,
-  );
+  const sentence = $derived(`${capitalized(problem)}${problem.endsWith(".") ? "" : "."}`);
 
   /** The operators who didn't respond during the failed ceremony. */
   const unresponsive = $derived(hasCeremonyFailed ? silentOperators(forming) : []);

@@ -29,7 +29,7 @@
     <p>{t("updates.command")}</p>
     <NodeCommand command={installation.command} />
   {:else if !installed && installation.kind === "by_hand"}
-    <p>{t("updates.byHand")}</p>
+    <p>{t("common.update.byHand")}</p>
   {/if}
 </section>
 

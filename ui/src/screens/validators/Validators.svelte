@@ -17,6 +17,7 @@
   import { Query } from "../../model/query.svelte";
   import { sorted, validatorRows, type Column, type Order } from "../../model/validator-table";
   import { matchingValidators } from "../../model/validators.svelte";
+  import { validatorStageWord } from "../../model/words";
   import OpenRequests from "./OpenRequests.svelte";
   import ValidatorName from "./ValidatorName.svelte";
 
@@ -118,7 +119,7 @@
               {#if node.cluster(clusterId)?.shared !== undefined}<p class="small muted">{t("shared.whole")}</p>{/if}
             </th>
             <td class="number">{index ?? "–"}</td>
-            <td>{t(`validator.stageLabel.${stage}`)}</td>
+            <td>{validatorStageWord(stage)}</td>
             <td class="amount">{figures === null || coin === null ? "–" : amount(figures.balance, coin)}</td>
             <td class="amount">
               {figures === null || figures.earned === null || coin === null ? "–" : gain(figures.earned, coin)}

@@ -5,14 +5,15 @@ use hearth_api::alerts::Severity;
 use hearth_api::clients::{
     ClientLayer, ClientRelease, ClientRemedy, ClientView, ClientsOffer, ClientsStage, ClientsView,
 };
+use hearth_text::text;
 
 use crate::output;
 use crate::words::span;
 
-pub(super) const fn layer_name(layer: ClientLayer) -> &'static str {
+pub(super) fn layer_name(layer: ClientLayer) -> String {
     match layer {
-        ClientLayer::Execution => "execution client",
-        ClientLayer::Consensus => "consensus client",
+        ClientLayer::Execution => text!("common.dependency.execution_client"),
+        ClientLayer::Consensus => text!("common.dependency.consensus_client"),
     }
 }
 
@@ -30,7 +31,10 @@ fn release(release: &ClientRelease) -> impl Iterator<Item = String> {
 
 /// The commands that the user can run if a client is waiting for their decision.
 fn decisions(client: &ClientView) -> Vec<String> {
-    let layer = layer_name(client.layer).trim_end_matches(" client");
+    let layer = match client.layer {
+        ClientLayer::Execution => "execution",
+        ClientLayer::Consensus => "consensus",
+    };
     let name = client.name.to_lowercase();
     let mut lines = match &client.remedy {
         None => Vec::new(),
@@ -67,7 +71,7 @@ pub(super) fn offer(offer: &ClientsOffer) -> String {
         } else {
             name_and_version(&client.name, client.version.as_deref())
         };
-        lines.push(row(layer_name(client.layer), format!("{name}, {}", client.license)));
+        lines.push(row(&layer_name(client.layer), format!("{name}, {}", client.license)));
         lines.extend(client.release.iter().flat_map(release));
     }
 
@@ -141,7 +145,7 @@ pub(super) fn state(view: &ClientsView) -> String {
             None => "running".to_owned(),
         };
         lines.push(row(
-            layer_name(client.layer),
+            &layer_name(client.layer),
             format!("{}, {state}", name_and_version(&client.name, client.version.as_deref())),
         ));
 

@@ -16,6 +16,7 @@ use hearth_api::diversity::{
     KnownDependency, OtherPart,
 };
 use hearth_api::view::{ClusterView, OperatorStatus};
+use hearth_text::text;
 use serde::Serialize;
 
 use crate::node::which::{ClusterArguments, operator_position};
@@ -194,17 +195,17 @@ fn part_line(cluster: &ClusterView, reply: &DiversityReply, on: Dependency) -> S
     format!("  {:<18}{}", title(on), shown.join("; "))
 }
 
-const fn title(on: Dependency) -> &'static str {
+fn title(on: Dependency) -> String {
     match on {
-        Dependency::BeaconNode => "beacon node",
-        Dependency::ExecutionClient => "execution client",
-        Dependency::ConsensusClient => "consensus client",
-        Dependency::Provider => "provider",
-        Dependency::Connection => "connection",
-        Dependency::NodeProgram => "node software",
-        Dependency::Signer => "signer",
-        Dependency::System => "system",
-        Dependency::Country => "country",
+        Dependency::BeaconNode => text!("common.dependency.beacon_node"),
+        Dependency::ExecutionClient => text!("common.dependency.execution_client"),
+        Dependency::ConsensusClient => text!("common.dependency.consensus_client"),
+        Dependency::Provider => text!("common.dependency.provider"),
+        Dependency::Connection => text!("common.dependency.connection"),
+        Dependency::NodeProgram => text!("common.dependency.node_program"),
+        Dependency::Signer => text!("common.dependency.signer"),
+        Dependency::System => text!("common.dependency.system"),
+        Dependency::Country => text!("common.dependency.country"),
     }
 }
 

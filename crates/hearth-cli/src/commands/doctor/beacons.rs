@@ -111,7 +111,7 @@ fn stack_advice() -> String {
 }
 
 fn row(found: &FoundBeacon) -> String {
-    let mut facts = vec![beacon_state(found.state).to_owned()];
+    let mut facts = vec![beacon_state(found.state)];
     facts.extend(found.network.clone());
     facts.extend(found.latency_ms.map(|ms| format!("{ms} ms")));
     facts.extend(found.version.clone());

@@ -12,6 +12,7 @@ use hearth_api::commands::AlertsRequest;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, PayloadOnChain, Trace};
 use hearth_api::view::ClusterView;
+use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{DutyKind, ValidatorIndex};
 
@@ -239,13 +240,13 @@ fn describe_payload(payload: PayloadOnChain) -> String {
 }
 
 /// The label for a stage of a duty.
-const fn stage_name(stage: DutyStage) -> &'static str {
+fn stage_name(stage: DutyStage) -> String {
     match stage {
-        DutyStage::Fetch => "Ask the beacon node",
-        DutyStage::Agree => "Agree with the others",
-        DutyStage::Sign => "Sign with your key share",
-        DutyStage::Collect => "Sign together",
-        DutyStage::Submit => "Send",
+        DutyStage::Fetch => text!("common.stage.fetch"),
+        DutyStage::Agree => text!("common.stage.agree"),
+        DutyStage::Sign => text!("common.stage.sign"),
+        DutyStage::Collect => text!("common.stage.collect"),
+        DutyStage::Submit => text!("common.stage.submit"),
     }
 }
 

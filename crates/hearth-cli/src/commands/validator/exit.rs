@@ -6,6 +6,7 @@ use anyhow::bail;
 use clap::Args;
 use hearth_api::cluster::{ClusterReply, ClusterRequest, ValidatorDetail, ValidatorStage};
 use hearth_api::exit::{ExitDetail, ExitReply, ExitRequest, ExitStage};
+use hearth_text::text;
 use hearth_types::ClusterId;
 
 use super::lookup::is_named;
@@ -208,11 +209,11 @@ fn table(facts: &ClusterReply, labels: &Labels, names: &OperatorNames) -> String
 /// signatures, because the withdrawal address can also exit a validator.
 fn state(validator: &ValidatorDetail, needed: u8, names: &OperatorNames) -> String {
     match (validator.stage, validator.exit_ms, &validator.exit) {
-        (ValidatorStage::Slashed, ..) => "slashed".into(),
+        (ValidatorStage::Slashed, ..) => text!("common.validator.slashed"),
         (ValidatorStage::Inactive, ..) if validator.paid_out => {
             "exited, and its balance has been paid out or moved".into()
         }
-        (ValidatorStage::Inactive, ..) => "exited".into(),
+        (ValidatorStage::Inactive, ..) => text!("common.validator.inactive"),
         (_, Some(exit_ms), _) if exit_ms <= now_ms() => {
             format!(
                 "exiting: scheduled for {}, but your beacon node still shows it as active",
@@ -242,9 +243,9 @@ fn state(validator: &ValidatorDetail, needed: u8, names: &OperatorNames) -> Stri
         }
         (ValidatorStage::Unknown, ..) => "unknown".into(),
         (ValidatorStage::NotDeposited, ..) => "not on the beacon chain".into(),
-        (ValidatorStage::Unfunded, ..) => "waiting for the rest of its stake".into(),
+        (ValidatorStage::Unfunded, ..) => text!("common.validator.unfunded"),
         (ValidatorStage::Pending, ..) => "in the activation queue".into(),
-        (ValidatorStage::Active, ..) => "active".into(),
+        (ValidatorStage::Active, ..) => text!("common.validator.active"),
     }
 }
 

@@ -12,6 +12,7 @@ use hearth_api::earnings::Coin;
 use hearth_api::feature::Feature;
 use hearth_api::trends::{TrendsReply, TrendsRequest, ValidatorFigures};
 use hearth_api::view::NodeView;
+use hearth_text::text;
 use hearth_types::ClusterId;
 use serde_json::{Value, json};
 
@@ -193,14 +194,14 @@ fn line(
     labels: &Labels,
 ) -> String {
     let state = match validator.stage {
-        ValidatorStage::Unknown => "unknown",
-        ValidatorStage::NotDeposited => "not found",
-        ValidatorStage::Unfunded => "unfunded",
-        ValidatorStage::Pending => "waiting",
-        ValidatorStage::Active if validator.exit_ms.is_some() => "exiting",
-        ValidatorStage::Active => "active",
-        ValidatorStage::Inactive => "exited",
-        ValidatorStage::Slashed => "slashed",
+        ValidatorStage::Unknown => "unknown".into(),
+        ValidatorStage::NotDeposited => "not found".into(),
+        ValidatorStage::Unfunded => "unfunded".into(),
+        ValidatorStage::Pending => "waiting".into(),
+        ValidatorStage::Active if validator.exit_ms.is_some() => "exiting".into(),
+        ValidatorStage::Active => text!("common.validator.active"),
+        ValidatorStage::Inactive => text!("common.validator.inactive"),
+        ValidatorStage::Slashed => text!("common.validator.slashed"),
     };
 
     // The success rate in thousandths, or `None` if there were no duties.
@@ -217,7 +218,7 @@ fn line(
     .map(|text| text.unwrap_or_else(|| "-".into()));
 
     let key = validator.pubkey.abbreviated().to_string();
-    columns([&index, &key, state, &balance, &earned, &success]) + &labels.after(&validator.pubkey)
+    columns([&index, &key, &state, &balance, &earned, &success]) + &labels.after(&validator.pubkey)
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use hearth_api::deposit_checklist::{ChecklistItem, open_checklist_items};
 use hearth_api::earnings::Coin;
 use hearth_api::payment::DepositVerdict;
 use hearth_api::view::{ClusterView, OperatorStatus};
+use hearth_text::text;
 use hearth_types::Gwei;
 
 use super::DepositContext;
@@ -61,44 +62,40 @@ fn subject(seat: &OperatorStatus) -> String {
     if seat.me { "This node".into() } else { seat.called_first() }
 }
 
+/// Removes the final period of a text from the catalog.
+fn without_period(sentence: &str) -> String {
+    sentence.trim_end_matches('.').to_owned()
+}
+
 /// Whether an operator's node can perform duties, as the end of "Maya: …".
-fn describe_duty_readiness(seat: &OperatorStatus) -> &'static str {
-    match seat.chain {
-        ChainCheck::Following => "is synced",
-        ChainCheck::Unknown => "hasn't reported yet whether it's synced. Wait a minute",
-        ChainCheck::NoExecution => {
-            "has a beacon node without an execution client. Start the execution client"
-        }
-        ChainCheck::Syncing => "has a beacon node that's still syncing. Wait for it to finish",
-        ChainCheck::NoBeaconNode => "has no working beacon node, so it can't perform duties",
-        ChainCheck::Offline => "is offline. Either the computer is off, or Hearth isn't running",
-        ChainCheck::Incompatible => {
-            "runs a version that isn't compatible with yours. Ask them to update"
-        }
-        ChainCheck::NotReported => {
-            "runs a different client, which doesn't report whether it's synced. Ask the operator"
-        }
-        ChainCheck::OlderVersion => {
-            "runs an older version of Hearth, which doesn't report whether it's synced. Ask the \
-             operator"
-        }
-    }
+fn describe_duty_readiness(seat: &OperatorStatus) -> String {
+    let name = seat.called();
+    without_period(&match seat.chain {
+        ChainCheck::Following => text!("common.chainCheck.following"),
+        ChainCheck::Unknown => text!("common.chainCheck.unknown"),
+        ChainCheck::NoExecution => text!("common.chainCheck.no_execution"),
+        ChainCheck::Syncing => text!("common.chainCheck.syncing"),
+        ChainCheck::NoBeaconNode => text!("common.chainCheck.no_beacon_node"),
+        ChainCheck::Offline => text!("common.chainCheck.offline"),
+        ChainCheck::Incompatible => text!("common.chainCheck.incompatible"),
+        ChainCheck::NotReported => text!("common.chainCheck.not_reported", name),
+        ChainCheck::OlderVersion => text!("common.chainCheck.older_version", name),
+    })
 }
 
 /// Whether another operator has a tested backup, as the end of "Maya: …".
 fn backup(seat: &OperatorStatus) -> String {
-    match seat.backup {
-        BackupCheck::Tested => "has a tested backup".into(),
-        BackupCheck::Confirmed => "has a tested backup, confirmed by you".into(),
-        BackupCheck::Missing => {
-            "has no tested backup. A new backup will show up here within two minutes".into()
-        }
+    without_period(&match seat.backup {
+        BackupCheck::Tested => text!("common.backupCheck.tested"),
+        BackupCheck::Confirmed => text!("common.backupCheck.confirmed"),
+        BackupCheck::Missing => text!("common.backupCheck.missing"),
         BackupCheck::NotReported => format!(
-            "doesn't report backups. Ask whether they have a tested one, and then run: \
+            "{} Ask whether they have a tested one, and then run: \
              hearth validator deposit confirm {} --backup",
+            text!("common.backupCheck.not_reported"),
             seat.number
         ),
-    }
+    })
 }
 
 /// This operator's announcement of the current deposit, if they made one.
@@ -142,41 +139,23 @@ fn describe_lock_state(seat: &OperatorStatus, cluster: &ClusterView) -> String {
             seat.number
         )
     };
-    match seat.lock {
-        LockCheck::Proven => "same lock, key share proven".into(),
-        LockCheck::Confirmed => "same lock, confirmed by you".into(),
-        LockCheck::Unknown if seat.is_online() => {
-            "is connected, but hasn't proven its key share yet. Check that both nodes have a \
-             working beacon node"
-                .into()
-        }
-        LockCheck::Unknown => "hasn't been reached yet. Their node needs to be running".into(),
+    without_period(&match seat.lock {
+        LockCheck::Proven => text!("common.lockCheck.proven"),
+        LockCheck::Confirmed => text!("common.lockCheck.confirmed"),
+        LockCheck::Unknown if seat.is_online() => text!("common.lockCheck.connected"),
+        LockCheck::Unknown => text!("common.lockCheck.unknown"),
         LockCheck::NotReported => {
-            format!("runs a different client, which can't prove its key share. {}", compare())
+            format!("{} {}", text!("common.lockCheck.not_reported"), compare())
         }
         LockCheck::OlderVersion => {
-            format!(
-                "runs an older version of Hearth, which can't prove its key share. Ask them to \
-                 update. Or: {}",
-                compare()
-            )
+            format!("{} Or: {}", text!("common.lockCheck.older_version"), compare())
         }
         LockCheck::InValidatorClient => {
-            format!(
-                "keeps its key share in a validator client, so it can't be proven. \
-                 {}",
-                compare()
-            )
+            format!("{} {}", text!("common.lockCheck.in_validator_client"), compare())
         }
-        LockCheck::OtherLock => {
-            "has a different cluster lock. Do not deposit. Find out which operator has the right \
-             files"
-                .into()
-        }
-        LockCheck::NoKeyShare => {
-            "couldn't sign with its key share. Do not deposit until it can".into()
-        }
-    }
+        LockCheck::OtherLock => text!("common.lockCheck.other_lock"),
+        LockCheck::NoKeyShare => text!("common.lockCheck.no_key_share"),
+    })
 }
 
 /// Describes how far the deposit has come on chain, without a final period.
@@ -208,7 +187,7 @@ pub(super) fn step(
             "The chain's state is unknown. Your node needs a beacon node".into()
         }
         DepositStep::First { .. } if *is_after_unknown_fork => {
-            hearth_text::text!("task.notFoundAfterFork").trim_end_matches('.').into()
+            without_period(&text!("task.notFoundAfterFork"))
         }
         DepositStep::First { amount, whole: true, .. } => format!(
             "No deposit yet. This plan has no small first deposit. The full {} is sent at once, so \
@@ -244,9 +223,7 @@ pub(super) fn step(
         DepositStep::Complete => {
             "The planned stake has been deposited. Do not deposit again".into()
         }
-        DepositStep::Vanished => {
-            hearth_text::text!("payment.vanished").trim_end_matches('.').into()
-        }
+        DepositStep::Vanished => without_period(&text!("payment.vanished")),
         DepositStep::Elsewhere { found, planned, .. } => format!(
             "DO NOT DEPOSIT. The withdrawal address on chain is {found}, but your plan says \
              {planned}. Call the other operators"
@@ -353,7 +330,7 @@ fn checklist(DepositContext { cluster, backup_tested, .. }: &DepositContext) -> 
         lines.push(row(ChecklistItem::KeyShare, "Operators", seat, &state));
     }
     for seat in &cluster.seats {
-        lines.push(row(ChecklistItem::Chain, "Duties", seat, describe_duty_readiness(seat)));
+        lines.push(row(ChecklistItem::Chain, "Duties", seat, &describe_duty_readiness(seat)));
     }
     lines
 }
@@ -650,8 +627,8 @@ mod tests {
             (ChainCheck::NoBeaconNode, false, "no working beacon node"),
             (ChainCheck::Offline, false, "is offline"),
             (ChainCheck::Incompatible, false, "Ask them to update"),
-            (ChainCheck::NotReported, true, "doesn't report whether it's synced"),
-            (ChainCheck::OlderVersion, true, "doesn't report whether it's synced"),
+            (ChainCheck::NotReported, true, "whether their beacon node is synced."),
+            (ChainCheck::OlderVersion, true, "to update."),
         ] {
             for (position, name) in ["This node", "Sam"].into_iter().enumerate() {
                 let mut known = known(first(), LockCheck::Proven);

@@ -13,7 +13,7 @@ struct Group<'a> {
     newest: &'a DutyRecord,
     oldest: &'a DutyRecord,
     /// The number of duties of each kind, by the kind's name.
-    counts: BTreeMap<&'static str, usize>,
+    counts: BTreeMap<String, usize>,
 }
 
 /// Describes each cause once, starting with the most recent. `duties` are sorted newest first.
