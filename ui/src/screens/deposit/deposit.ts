@@ -101,8 +101,8 @@ export function isSame(seat: OperatorStatus): boolean {
   return seat.me || SAME_LOCK.includes(seat.lock);
 }
 
-/** The state of another operator's backup. Older nodes don't check this, so a missing value counts as "tested". */
-export function backupOf({ backup = "tested" }: Partial<Pick<OperatorStatus, "backup">>): BackupCheck {
+/** The state of another operator's backup. Older nodes don't send it, which doesn't show that there is one. */
+export function backupOf({ backup = "not_reported" }: Partial<Pick<OperatorStatus, "backup">>): BackupCheck {
   return backup;
 }
 
