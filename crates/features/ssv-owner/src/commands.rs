@@ -51,7 +51,6 @@ pub use ceremony::{
 };
 pub use chain::{ChainError, ChainSource, check_client, followed_chain};
 pub use change_refusal::ChangeRefusal;
-pub(crate) use change_refusal::MAX_PAYMENT_DAYS;
 pub use changes::{ChangeOrder, prepare_change};
 pub use choice::{TypedOperators, choice_warnings, parse_numbers, parse_operator, parse_operators};
 pub use clearance::{Clearance, DoppelgangerSources, WaitProgress};

@@ -7,6 +7,7 @@ export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
 export const MAX_NAME_BYTES = 32;
 export const MAX_LOG_LINES = 1000;
+export const MAX_PAYMENT_DAYS = 3650;
 export const REAL_MONEY_WARNING = "Testnets only. Don't use real money yet.";
 export const NOTHING_CHANGED = "Nothing was changed. The node is running as before.";
 

@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 use crate::sheet::TransactionSheet;
 use crate::wallet::Transaction;
 
+/// The most days that one payment may cover. A larger number is probably a typo.
+pub const MAX_PAYMENT_DAYS: u32 = 3_650;
+
 /// Change that an owner requests.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]

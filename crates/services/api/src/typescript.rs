@@ -27,6 +27,7 @@ use crate::message::{ClientMessage, PROTOCOL, ServerMessage};
 use crate::older::LEVEL;
 use crate::reach::ReachWay;
 use crate::rehearsal::{MAX_PRACTICE_OPERATORS, RehearsalMessage, RehearsalRequest};
+use crate::ssv_changes::MAX_PAYMENT_DAYS;
 use crate::stake::{RequestStage, StakeKind};
 use crate::view::{HEARTBEAT_MS, NAME_BYTES, OperatorStatus, STALE_MS};
 use crate::web_pages::{GUIDES, SSV_PAGES, SsvPages};
@@ -178,6 +179,7 @@ fn bindings() -> String {
         ("MAX_PRACTICE_OPERATORS", u64::from(MAX_PRACTICE_OPERATORS)),
         ("MAX_NAME_BYTES", u64::try_from(NAME_BYTES).unwrap()),
         ("MAX_LOG_LINES", u64::try_from(MAX_LINES).unwrap()),
+        ("MAX_PAYMENT_DAYS", u64::from(MAX_PAYMENT_DAYS)),
     ] {
         writeln!(text, "export const {name} = {value};").unwrap();
     }

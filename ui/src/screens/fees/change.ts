@@ -1,7 +1,7 @@
 // Changes to validators that are registered on SSV Network. A group (`SsvCluster`) is a set of validators with the same
 // owner and operators. It pays their fees from one prepaid balance, and its runway is how many days that lasts.
 
-import type { SsvChange, SsvCluster, SsvWatched } from "$api";
+import { MAX_PAYMENT_DAYS, type SsvChange, type SsvCluster, type SsvWatched } from "$api";
 
 /** A change that the user has started. */
 export type Begun = {
@@ -18,12 +18,9 @@ export function ofGroup({ owner, operators, runway_days: runwayDays }: SsvCluste
   return { change, subject: owner, operators, covered: runwayDays ?? 0 };
 }
 
-/** The longest runway that the node accepts. */
-const MAX_DAYS = 3_650;
-
 /** Returns up to three runways, in days, that a balance can be topped up to if it currently lasts `covered` days. */
 export function offeredDays(covered: number): number[] {
-  return [...[90, 180, 365, 730, 1_825].filter((days) => days > covered), MAX_DAYS].slice(0, 3);
+  return [...[90, 180, 365, 730, 1_825].filter((days) => days > covered), MAX_PAYMENT_DAYS].slice(0, 3);
 }
 
 /** Picks the balance change that suits a group's state: withdrawing, reactivating or topping up. */
@@ -35,7 +32,7 @@ export function balanceChange({ state, runway_days: runwayDays }: SsvCluster): S
   const minDays = Math.max(180, covered + 90);
   return {
     kind: state === "liquidated" ? "reactivate" : "add_balance",
-    days: offeredDays(covered).find((days) => days >= minDays) ?? MAX_DAYS,
+    days: offeredDays(covered).find((days) => days >= minDays) ?? MAX_PAYMENT_DAYS,
   };
 }
 

@@ -1,14 +1,12 @@
 //! Reasons for refusing a transaction for registered validators, and their messages.
 
 use hearth_api::lido::Lido;
+use hearth_api::ssv_changes::MAX_PAYMENT_DAYS;
 use hearth_ssv::contract::ContractRefusal;
 use hearth_text::text;
 use hearth_types::explanation::{Explain, Explanation};
 use hearth_types::typed::AddressError;
 use hearth_types::{Epoch, ValidatorPubkey};
-
-/// The most days that one payment may cover. A larger number is probably a typo.
-pub(crate) const MAX_PAYMENT_DAYS: u32 = 3_650;
 
 /// Why a change is refused. In SSV, a cluster is all validators with the same owner and operators,
 /// and they share one balance. A "group" is the operators of one cluster, and `groups` lists those

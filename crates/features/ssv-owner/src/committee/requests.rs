@@ -18,7 +18,7 @@ use hearth_api::setup::SetupStepState;
 use hearth_api::ssv::{
     SsvCeremony, SsvCoverage, SsvReply, SsvServer, SsvStartRequest, SsvTask, SsvTerms,
 };
-use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
+use hearth_api::ssv_changes::{MAX_PAYMENT_DAYS, SsvChange, SsvPrepared};
 use hearth_api::text::plain;
 use hearth_lobby::NAME_BYTES;
 use hearth_runtime::{absolute, run_blocking, sentence};
@@ -31,7 +31,7 @@ use super::links::Link;
 use super::plan::{Attempt, Invitation, Milestone, Plan};
 use super::seats::count;
 use super::{files, names, terms};
-use crate::commands::{MAX_PAYMENT_DAYS, USUAL_DAYS};
+use crate::commands::USUAL_DAYS;
 use crate::link::{FriendLink, Holder, own_carrier, preview};
 use crate::refusal::Refusal;
 use crate::tasks::{SsvTasks, named_network};

@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::ssv_changes::SsvChange;
+use hearth_api::ssv_changes::{MAX_PAYMENT_DAYS, SsvChange};
 use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{Currency, Funding, OwnerAction, SsvClusterId, ether, withdrawable};
 use hearth_text::text;
@@ -19,7 +19,7 @@ use hearth_types::typed::{PayeeAddress, checksum_address};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 use super::standing::Standing;
-use crate::commands::change_refusal::{ChangeRefusal, MAX_PAYMENT_DAYS};
+use crate::commands::change_refusal::ChangeRefusal;
 use crate::commands::clearance::Clearance;
 use crate::commands::lido::LidoAccount;
 use crate::commands::report::ClusterReport;
