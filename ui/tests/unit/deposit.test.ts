@@ -7,6 +7,7 @@ import type { Backend } from "../../src/backend/backend";
 import { searchHome } from "../../src/backend/fake/checks";
 import { seat, World } from "../../src/backend/fake/world";
 import { HomeSearch } from "../../src/model/home-search.svelte";
+import { backupWord } from "../../src/screens/deposit/deposit";
 import { fetchedSummary } from "../../src/screens/deposit/more-deposits";
 import { chainSummary, chainWord, preventsDeposit, queueProgress } from "../../src/screens/deposit/progress";
 import { GUIDES } from "../../src/screens/node/guides";
@@ -55,6 +56,13 @@ describe("the check of an operator's beacon node", () => {
     expect(preventsDeposit(of(chain))).toBe(prevents);
     const same = Object.keys(checks).filter((other) => chainWord(of(other)) === chainWord(of(chain)));
     expect(same, "each has its own text").toEqual([chain]);
+  });
+
+  test("says whom to ask if only that operator can fix it", () => {
+    const maya = { ...of("no_execution"), me: false, backup: "missing" as const };
+    expect(chainWord(maya)).toMatch(/Start the execution client\. Check with Maya\.$/);
+    expect(chainWord({ ...maya, me: true })).toMatch(/Start the execution client\.$/);
+    expect(backupWord(maya)).toMatch(/^has no tested backup\..* Check with Maya\.$/);
   });
 
   test("names what is not known", () => {

@@ -42,7 +42,7 @@
   <div class="row">
     <p>
       <strong>{t("deposit.nodeOf", { name })}</strong>
-      {about === "lock" ? lockText(seat) : backupWord(seat)}
+      {about === "lock" ? lockText(seat) : backupWord(seat, ownComputers.t)}
     </p>
     {#if about === "lock" ? needsConfirmation(seat) : backup === "not_reported"}
       <Button

@@ -124,10 +124,11 @@ export function lockWord(seat: OperatorStatus): string {
 }
 
 /** Describes the state of another operator's backup, including what to do next. */
-export function backupWord(seat: OperatorStatus): string {
+export function backupWord(seat: OperatorStatus, textOf = t): string {
   const backup = backupOf(seat);
-  const state = t(`common.backupCheck.${backup}`);
-  return backup === "not_reported" ? `${state} ${t("deposit.checkWith", { name: operatorName(seat) })}` : state;
+  const state = textOf(`common.backupCheck.${backup}`);
+  if (BACKUP_DONE.includes(backup)) return state;
+  return `${state} ${textOf("deposit.checkWith", { name: operatorName(seat) })}`;
 }
 
 /**

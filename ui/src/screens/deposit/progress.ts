@@ -35,7 +35,8 @@ export function queueProgress({ place, active_ms }: DepositQueue, nowMs: number)
 export function chainWord(seat: OperatorStatus, textOf = t): string {
   const name = operatorName(seat);
   const state = textOf(`common.chainCheck.${seat.chain}`, { name });
-  return seat.chain === "offline" ? `${state} ${textOf("deposit.checkWith", { name })}` : state;
+  const needsOperator = !seat.me && (seat.chain === "offline" || seat.chain === "no_execution");
+  return needsOperator ? `${state} ${textOf("deposit.checkWith", { name })}` : state;
 }
 
 /** Whether a deposit has to wait because this operator's node isn't ready for duties. */
