@@ -49,12 +49,19 @@ function workspaceVersion(): string {
   return version;
 }
 
+/** The few texts of the node that the app shows too. The others stay out of the bundle. */
+function commonTexts(): Record<string, string> {
+  const texts = JSON.parse(readFileSync(here("messages/en.node.json"), "utf8")) as Record<string, string>;
+  return Object.fromEntries(Object.entries(texts).filter(([key]) => key.startsWith("common.")));
+}
+
 export default defineConfig({
   plugins: [svelte(), contentSecurityPolicy(), firstDrawing()],
   // Relative, because the window has its own URL scheme.
   base: "./",
   define: {
     __APP_VERSION__: JSON.stringify(workspaceVersion()),
+    __COMMON_TEXTS__: JSON.stringify(commonTexts()),
     // Constants of the build, so that a shipped build contains neither the fake nor the development socket.
     __FAKE__: JSON.stringify(process.env["VITE_FAKE"] === "1"),
     __DEV_WS__: JSON.stringify(forDevelopment),

@@ -3,17 +3,15 @@
 
 import appTexts from "$messages";
 
-import nodeTexts from "../../messages/en.node.json";
+import type nodeTexts from "../../messages/en.node.json";
 
 type CommonKey = Extract<keyof typeof nodeTexts, `common.${string}`>;
 
 /** The key of a text. Using an unknown key is a compile error. */
 export type MessageKey = keyof typeof appTexts | CommonKey;
 
-const commonTexts = Object.fromEntries(Object.entries(nodeTexts).filter(([key]) => key.startsWith("common.")));
-
 /** Every text that the UI can show. */
-export const texts = { ...commonTexts, ...appTexts } as Record<MessageKey, string>;
+export const texts = { ...__COMMON_TEXTS__, ...appTexts } as Record<MessageKey, string>;
 
 type Counted<Key> = Key extends `${infer Stem}.one` ? Stem : never;
 /** The key of a text that has singular and plural forms, without its `.one` or `.other` suffix. */
