@@ -132,31 +132,34 @@ fn run_all(
     })
 }
 
-/// The part of a lane's capacity that a job takes.
+/// What a job needs from the machine.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 struct Demand {
     lane: Lane,
-    weight: usize,
+    core_percent: usize,
 }
 
 impl Demand {
     fn of_job(job: &Job) -> Self {
-        let lane = job.load.lane;
-        let weight = match lane {
-            Lane::Waiting => Times::of_job(&job.name).core_percent(),
-            Lane::Computing | Lane::Busy => 1,
-        };
-        Self { lane, weight }
+        Self { lane: job.load.lane, core_percent: Times::of_job(&job.name).core_percent() }
     }
 }
 
 /// Place of a waiting job that may start. The jobs of a lane keep their order, so that a heavy one
 /// gets its turn.
 fn next(waiting: &[Demand], running: &[Demand], capacity: Capacity) -> Option<usize> {
+    let with_nodes = running.iter().filter(|job| job.lane != Lane::Computing);
+    let used_by_nodes: usize = with_nodes.map(|job| job.core_percent).sum();
+
     [Lane::Busy, Lane::Waiting, Lane::Computing].into_iter().find_map(|lane| {
-        let used: usize = running.iter().filter(|job| job.lane == lane).map(|job| job.weight).sum();
         let (place, first) = waiting.iter().enumerate().find(|(_, job)| job.lane == lane)?;
-        (used == 0 || used + first.weight <= capacity.for_lane(lane)).then_some(place)
+        let in_lane = running.iter().filter(|job| job.lane == lane).count();
+        let fits = match lane {
+            Lane::Busy => in_lane < capacity.busy,
+            Lane::Waiting => used_by_nodes + first.core_percent <= capacity.core_percent,
+            Lane::Computing => in_lane < capacity.computing,
+        };
+        (in_lane == 0 || fits).then_some(place)
     })
 }
 
@@ -164,20 +167,22 @@ fn next(waiting: &[Demand], running: &[Demand], capacity: Capacity) -> Option<us
 mod tests {
     use super::*;
 
-    const CAPACITY: Capacity = Capacity { computing: 1, waiting: 75, busy: 1 };
+    const CAPACITY: Capacity = Capacity { computing: 1, core_percent: 75, busy: 1 };
 
     #[test]
     fn jobs_start_while_the_machine_has_room() {
         let [light, cluster, browsers] =
-            [25, 50, 100].map(|weight| Demand { lane: Lane::Waiting, weight });
+            [25, 50, 100].map(|core_percent| Demand { lane: Lane::Waiting, core_percent });
         let [computing, busy] =
-            [Lane::Computing, Lane::Busy].map(|lane| Demand { lane, weight: 1 });
+            [Lane::Computing, Lane::Busy].map(|lane| Demand { lane, core_percent: 50 });
         for (name, waiting, running, expected) in [
             ("nothing waits", &[][..], &[][..], None),
             ("a cluster next to computing", &[computing, cluster], &[computing], Some(1)),
             ("computing next to a cluster", &[cluster, computing], &[cluster], Some(1)),
             ("one busy cluster at a time", &[busy, light], &[busy], Some(1)),
             ("a light job fits", &[light], &[cluster], Some(0)),
+            ("computing takes no room from nodes", &[light], &[cluster, computing], Some(0)),
+            ("a busy cluster does", &[light], &[light, busy], None),
             ("no job passes a heavy one", &[browsers, light], &[cluster], None),
             ("a job that never fits runs alone", &[browsers], &[computing], Some(0)),
         ] {

@@ -2,24 +2,25 @@
 
 use std::time::Instant;
 
-use super::job::Lane;
-
 /// Work that a current computer does in less than [`FAST_MS`], in a development build.
 const ROUNDS: u64 = 20_000_000;
 const FAST_MS: u128 = 500;
 
-/// How much of one processor the waiting tests may use, in percent. Their times were measured on a
+/// How much of one processor the tests with nodes may use, in percent. Their times were measured on a
 /// fast one.
 const WEIGHT_OF_FAST_PROCESSOR: usize = 75;
 const WEIGHT_OF_SLOW_PROCESSOR: usize = 50;
 /// With more processors, the nodes would wait for the disk.
 const MAX_PROCESSORS_FOR_NODES: usize = 6;
 
-/// Limits for the weight of the jobs that run at once.
+/// Limits for the jobs that run at once.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Capacity {
+    /// Number of jobs without nodes.
     pub(crate) computing: usize,
-    pub(crate) waiting: usize,
+    /// CPU use of all jobs with nodes, in percent of one core.
+    pub(crate) core_percent: usize,
+    /// Number of jobs with short slots.
     pub(crate) busy: usize,
 }
 
@@ -40,14 +41,6 @@ impl Capacity {
         let is_fast = began.elapsed().as_millis() <= FAST_MS;
         let of_one = if is_fast { WEIGHT_OF_FAST_PROCESSOR } else { WEIGHT_OF_SLOW_PROCESSOR };
         let for_nodes = processors.min(MAX_PROCESSORS_FOR_NODES);
-        Self { computing: processors, waiting: for_nodes * of_one, busy: for_nodes / 2 }
-    }
-
-    pub(crate) const fn for_lane(self, lane: Lane) -> usize {
-        match lane {
-            Lane::Computing => self.computing,
-            Lane::Waiting => self.waiting,
-            Lane::Busy => self.busy,
-        }
+        Self { computing: processors, core_percent: for_nodes * of_one, busy: for_nodes / 2 }
     }
 }
