@@ -10,6 +10,7 @@ mod cross_check;
 mod demo;
 mod devnet;
 mod homes;
+mod mutants;
 mod real;
 mod realchain;
 mod system;
@@ -98,6 +99,11 @@ enum Task {
     /// Fuzz the parsers of untrusted data. Inputs that reach new code go into the corpus.
     #[command(disable_help_flag = true)]
     Fuzz(Passed),
+    /// Run mutation tests on the code that prevents slashing. Needs cargo-mutants.
+    ///
+    /// It stops after a time limit, and the next call continues from there. It fails if a mutant
+    /// survives without an explanation. See tests/README.md.
+    Mutants(mutants::Arguments),
     /// Run four nodes for a month of simulated time. For its options, add --help.
     #[command(disable_help_flag = true)]
     Soak(Passed),
@@ -236,6 +242,7 @@ fn perform(task: Task) -> Result<()> {
             in_tools("bundle", &Vec::from_iter(std::env::args_os().skip(2)))
         }
         Task::Fuzz(Passed { arguments }) => in_tools("fuzz", &arguments),
+        Task::Mutants(arguments) => mutants::run(&arguments),
         // The parser would drop a `--` at the start of the arguments.
         Task::Release(_) => in_tools("release", &Vec::from_iter(std::env::args_os().skip(2))),
         Task::Reproduce(Passed { arguments }) => in_tools("reproduce", &arguments),

@@ -29,9 +29,9 @@ pub(crate) mod parts;
 mod progress;
 mod report;
 pub(crate) mod schedule;
-mod searches;
+pub(crate) mod searches;
 #[path = "../../tests/support/kit/seed_split.rs"]
-mod seed_split;
+pub(crate) mod seed_split;
 mod speed;
 mod summary;
 mod times;

@@ -13,7 +13,7 @@ use super::seed_split::{FIRST_SEEDS, REMAINING_SEEDS, SEED_SPLIT, SEEDED};
 
 /// Tests with this text in their names can't be divided by seed, and run only in the part
 /// `searches`.
-const THOROUGH: &str = "thorough_";
+pub(crate) const THOROUGH: &str = "thorough_";
 
 /// Limits the job of a whole test binary to what the everyday tests run.
 pub(crate) fn limit_to_everyday(mut job: Job) -> Job {
