@@ -260,4 +260,9 @@ mod tests {
             assert_eq!(HistoryGap::from_number(unknown), Gone, "{unknown}");
         }
     }
+
+    #[test]
+    fn reason_is_displayed_as_part_of_a_sentence() {
+        assert_eq!(Older.to_string(), "its signing history is an old copy");
+    }
 }

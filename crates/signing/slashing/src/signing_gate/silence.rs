@@ -173,4 +173,15 @@ mod tests {
             );
         }
     }
+
+    #[test]
+    fn silence_does_not_reach_back_across_an_epoch_without_a_report() {
+        let now = Epoch::new(9);
+        let mut watch = SilenceWatch::default();
+        for past in [8, 7, 5] {
+            watch.record_report(Epoch::new(past), now, Some(Activity::Silent));
+        }
+
+        assert_eq!(watch.silent_since(now), Some(Epoch::new(7)));
+    }
 }

@@ -743,3 +743,30 @@ fn reports_about_other_validators_are_requested_again() {
     check.forget_activity();
     assert_eq!(check.epoch_needing_report(Epoch::new(9)), Some(Epoch::new(8)));
 }
+
+#[test]
+fn ended_bound_of_new_key_shares_does_not_return_when_answers_are_discarded() {
+    let mut check = start(Some(HistoryGap::Renewed));
+    check.set_first_epoch(Some(Epoch::new(20)));
+    poll(&mut check, 20);
+    assert_eq!(limits(&check), (20, Some(16)));
+
+    answer_all(&mut check, 9, Some(20));
+    poll(&mut check, 21);
+    assert_eq!(limits(&check), (20, None));
+
+    check.discard_answers();
+    poll(&mut check, 21);
+    assert_eq!(limits(&check), (20, None));
+}
+
+#[test]
+fn sleep_before_the_answers_arrive_turns_a_restart_into_a_pause() {
+    for (now, needed, last) in [(10, 2, 10), (11, 3, 12)] {
+        let mut check = start(None);
+        check.restart_after_clock_jump(Epoch::new(9), Epoch::new(now));
+
+        let expected = SigningReadiness::Asking { heard: 0, needed, last: Epoch::new(last) };
+        assert_eq!(poll(&mut check, now), expected, "woke up in epoch {now}");
+    }
+}

@@ -330,3 +330,62 @@ fn refused_source_is_a_reason_for_its_validator_alone() {
         [FIRST, SECOND].map(|it| check.readiness_of(&it, now) == SigningReadiness::Ready);
     assert_eq!(is_ready, [false, true]);
 }
+
+#[test]
+fn attestation_is_only_suspicious_if_this_node_was_online_in_its_epoch() {
+    use DoppelgangerWait::{AttestedWhileOff, Suspected};
+
+    for (offline, expected) in [(20, Suspected), (21, AttestedWhileOff)] {
+        let mut check = start(None, 19, 20);
+        check.see_offline(Epoch::new(offline));
+
+        report(&mut check, 22, 21);
+        assert_eq!(check.doppelganger_wait(&SECOND, Epoch::new(22)), Some(expected), "{offline}");
+    }
+}
+
+/// The key share starts in epoch 21 with a bound of 19, and the validator attests until epoch 24.
+#[test]
+fn bound_rises_to_the_silence_unless_the_new_key_share_has_signed() {
+    for (signed, bound) in [(20, 24), (21, 19)] {
+        let mut check = with_new_share();
+        check.see_own_signature_of(&SECOND, Epoch::new(signed));
+
+        report(&mut check, 27, 24);
+        assert_eq!(bounds(&check), [0, bound], "signed in epoch {signed}");
+    }
+}
+
+#[test]
+fn bound_rises_to_the_silence_only_if_the_validator_was_active_before_its_key_share() {
+    for (first_duty, bound) in [(20, 24), (21, 19)] {
+        let mut check = with_new_share();
+        check.see_first_duty_of(&SECOND, Epoch::new(first_duty));
+
+        report(&mut check, 27, 24);
+        assert_eq!(bounds(&check), [0, bound], "first duty in epoch {first_duty}");
+    }
+}
+
+#[test]
+fn reports_are_needed_from_the_second_epoch_after_a_quorum() {
+    let mut check = start(None, 19, 20);
+    check.set_validators([(FIRST, Epoch::new(2))]);
+    check.see_quorum_of(&FIRST, Epoch::new(22));
+
+    assert_eq!(awaited(&check, 22), []);
+    assert_eq!(awaited(&check, 23), []);
+    assert_eq!(awaited(&check, 24), [(FIRST, Some(23))]);
+}
+
+#[test]
+fn refused_source_stops_being_a_reason_two_epochs_after_its_duty() {
+    let mut check = start(None, 19, 20);
+    let source = Epoch::new(17);
+    check.see_source_of(&FIRST, AttestationEpochs { source, target: Epoch::new(20) });
+    check.see_refused_source_of(&FIRST, source);
+    check.see_quorum_of(&FIRST, Epoch::new(21));
+
+    let readiness = [21, 22].map(|now| check.readiness_of(&FIRST, Epoch::new(now)));
+    assert_eq!(readiness, [SigningReadiness::SourceBehind, SigningReadiness::Ready]);
+}
