@@ -99,3 +99,13 @@ pub struct UnsignedMessage<V, P> {
     /// Justifying votes, without their own justifications.
     pub justification: Vec<VoteWithProof<V, P>>,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounds_are_displayed_as_numbers_from_one() {
+        assert_eq!([Round::FIRST, Round::FIRST.next()].map(|round| round.to_string()), ["1", "2"]);
+    }
+}

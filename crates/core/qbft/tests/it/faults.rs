@@ -420,6 +420,18 @@ fn one_author_gets_sixteen_answers() {
     assert_eq!([answers(1), answers(1), answers(2)], [16, 0, 16]);
 }
 
+#[test]
+fn decision_comes_with_the_quorum_of_commits_that_proves_it() {
+    let mut instance = running();
+    for commit in [vote(Commit, 1, 1, A), vote(Commit, 0, 1, B), vote(Commit, 2, 1, A)] {
+        let _outputs = receive(&mut instance, commit, &[]);
+    }
+    assert_eq!(instance.commits(), []);
+
+    let _outputs = receive(&mut instance, vote(Commit, 3, 1, A), &[]);
+    assert_eq!(instance.commits(), [1, 2, 3].map(|from| signed(vote(Commit, from, 1, A))));
+}
+
 fn running() -> Instance {
     let mut instance = Instance::new(cluster_of(4));
     assert_eq!(instance.step(Input::Start), [Output::StartTimer(timer(1, Arming::First))]);
