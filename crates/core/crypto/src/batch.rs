@@ -297,3 +297,50 @@ impl Batch {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::SecretKey;
+
+    const ROOT: SigningRoot = SigningRoot::new([1; 32]);
+    const OTHER_ROOT: SigningRoot = SigningRoot::new([2; 32]);
+
+    /// An attacker who knew the factors in advance could choose errors that cancel out.
+    #[test]
+    fn seed_of_the_factors_depends_on_the_key_the_root_and_the_signature() {
+        let (key, signature) = claim(1);
+        let (other_key, other_signature) = claim(2);
+
+        let seeds = [
+            (key, ROOT, signature),
+            (other_key, ROOT, signature),
+            (key, OTHER_ROOT, signature),
+            (key, ROOT, other_signature),
+        ]
+        .map(|(key, root, signature)| {
+            hash_claims(&[Claims { key, signed: vec![(root, signature)] }])
+        });
+        assert_eq!(BTreeSet::from(seeds).len(), 4);
+    }
+
+    /// Two swapped signatures only pass if their factors are equal, which shows the factors in use.
+    #[test]
+    fn signature_keeps_its_own_factor_in_a_part_of_the_batch() {
+        let mut claims = [1, 2, 3, 4].map(claim);
+        (claims[2].1, claims[3].1) = (claims[3].1, claims[2].1);
+
+        for (factors, expected) in [([1, 2, 3, 3], true), ([3, 3, 1, 2], false)] {
+            let bytes = factors.map(u16::to_le_bytes).concat();
+            let batch = Batch::new(curve::hash_to_g2(&ROOT), &claims, bytes, 2);
+            assert_eq!(batch.holds(2..4), expected, "{factors:?}");
+        }
+    }
+
+    fn claim(byte: u8) -> (PublicKey, Signature) {
+        let key = SecretKey::from_bytes(&[byte; 32]).unwrap();
+        (key.public_key(), key.sign(&ROOT))
+    }
+}

@@ -52,6 +52,19 @@ fn single_signatures_hold_together_only_with_their_own_keys() {
 }
 
 #[test]
+fn one_wrong_single_signature_fails_the_batch_in_any_position() {
+    let (keys, _) = signers(3);
+
+    for wrong in 0..3 {
+        let mut claims: Vec<_> =
+            keys.iter().map(|key| (key.public_key(), ROOT, key.sign(&ROOT))).collect();
+        claims[wrong].2 = keys[wrong].sign(&OTHER_ROOT);
+
+        assert!(!verify_single_root_batch(&claims), "position {wrong}");
+    }
+}
+
+#[test]
 fn batch_over_another_root_reports_every_signature() {
     for count in [1, 2, 3, 17] {
         let (_, claims) = signers(count);

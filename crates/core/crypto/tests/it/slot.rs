@@ -227,6 +227,26 @@ fn operator_whose_errors_cancel_out_between_validators_is_reported() {
 }
 
 #[test]
+fn fewer_partials_than_the_threshold_give_no_signature_even_if_they_would_verify() {
+    let whole = SecretKey::generate(&mut seeded(1));
+    let shares = split(&whole, Threshold::new(2, 3).unwrap(), 3, &mut seeded(2));
+    let v = Validator { whole, shares };
+
+    let outcome = run(vec![v.with(vec![v.good(1), v.good(2)])]);
+    assert_eq!(outcome, SlotOutcome { signatures: vec![None], invalid: vec![] });
+}
+
+/// This is the usual case, and checking each partial signature would make it slower.
+#[test]
+fn exact_threshold_of_partials_is_checked_only_against_the_group_key() {
+    let v = Validator::new(1);
+    let with_another_key = Partial { key: v.good(4).key, ..v.good(3) };
+
+    let outcome = run(vec![v.with(vec![v.good(1), v.good(2), with_another_key])]);
+    assert_eq!(outcome, SlotOutcome { signatures: vec![v.signature()], invalid: vec![] });
+}
+
+#[test]
 fn job_without_validators_has_an_empty_result() {
     assert_eq!(run(vec![]), SlotOutcome { signatures: vec![], invalid: vec![] });
 }
