@@ -537,4 +537,47 @@ mod tests {
             assert!(steps.iter().all(|step| !step.contains("TEMP B-TREE")), "{sql}: {steps:?}");
         }
     }
+
+    #[test]
+    fn reported_attestation_comes_with_both_neighbors() {
+        let (conn, progress) = history_with_targets(&[3, 4, 7, 9]);
+
+        for (target, expected) in [
+            (3, [None, Some(4)]),
+            (4, [Some(3), Some(7)]),
+            (7, [Some(4), Some(9)]),
+            (9, [Some(7), None]),
+        ] {
+            let found = Records(&conn).neighbors(&progress, Epoch::new(target)).unwrap();
+            let targets = [found.below, found.above].map(|row| row.map(|row| row.target.get()));
+            assert_eq!(targets, expected, "target {target}");
+        }
+    }
+
+    #[test]
+    fn missing_row_before_a_gap_is_reported_as_damage() {
+        let (conn, progress) = history_with_targets(&[3, 4, 7]);
+        conn.execute("DELETE FROM attestations WHERE target = 4", []).unwrap();
+
+        let found = Records(&conn).neighbors(&progress, Epoch::new(4));
+        assert!(matches!(found, Err(StorageError::Damaged { .. })), "{found:?}");
+    }
+
+    /// One validator with imported attestations. The first one is its watermark.
+    fn history_with_targets(targets: &[u64]) -> (Connection, SigningProgress) {
+        let conn = Connection::open_in_memory().unwrap();
+        for statement in SCHEMA.iter().copied().flatten() {
+            conn.execute_batch(statement).unwrap();
+        }
+
+        let records = Records(&conn);
+        let mut progress = records.add_validator(&ValidatorPubkey::new([1; 48])).unwrap();
+        for &target in targets {
+            let epochs = AttestationEpochs { source: Epoch::new(1), target: Epoch::new(target) };
+            let row = Row { epochs, root: None, origin: Origin::Imported };
+            records.insert_attestation(&mut progress, &row).unwrap();
+            progress.watermark.get_or_insert(epochs.into());
+        }
+        (conn, progress)
+    }
 }

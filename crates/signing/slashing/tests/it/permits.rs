@@ -289,6 +289,29 @@ fn reported_message_is_refused_if_another_may_be_signed() {
     }
 }
 
+/// The first imported vote is the watermark, so only its neighbor can forbid signing it.
+#[test]
+fn imported_vote_is_refused_if_a_later_imported_one_surrounds_it() {
+    let imported = |source, target| SignedAttestation {
+        source_epoch: Epoch::new(source),
+        target_epoch: Epoch::new(target),
+        signing_root: Some(root(1)),
+    };
+
+    for (name, target) in [("in the next epoch", 6), ("after a gap", 8)] {
+        let mut db = SlashingDb::in_memory(CHAIN).unwrap();
+        let file = interchange(&[(1, imported(3, 5)), (1, imported(1, target))], &[]);
+        db.import(&file, ImportOptions { form: Form::Complete, implausible_from: None }).unwrap();
+
+        let recorded = AttestationEpochs { source: Epoch::new(1), target: Epoch::new(target) };
+        assert_eq!(
+            ask(&mut db, validator(1), vote(3, 5, 1)),
+            Err(SigningRefusal::SurroundedBy { recorded }),
+            "{name}"
+        );
+    }
+}
+
 #[test]
 fn foreign_vote_against_a_mere_decision_stops_no_validator() {
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
