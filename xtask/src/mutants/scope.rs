@@ -41,6 +41,8 @@ pub(super) const CRATES: [Crate; 3] = [
             "**/signing_gate/*.rs",
             "source_bound.rs",
             "history_gap.rs",
+            "records.rs",
+            "progress_cache.rs",
         ],
         stages: &[
             Stage::everyday("--lib", "--skip model:: --skip search::", 0),
