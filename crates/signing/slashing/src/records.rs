@@ -488,8 +488,11 @@ pub(crate) fn read_signing_root(
 #[cfg(test)]
 mod tests {
     use hearth_files::data_format::WRITTEN_FORMAT;
+    use hearth_types::Root;
 
     use super::*;
+    use crate::SlashingDb;
+    use crate::progress_cache::load_progress;
 
     #[test]
     fn new_tables_come_with_a_new_data_format() {
@@ -561,6 +564,34 @@ mod tests {
 
         let found = Records(&conn).neighbors(&progress, Epoch::new(4));
         assert!(matches!(found, Err(StorageError::Damaged { .. })), "{found:?}");
+    }
+
+    #[test]
+    fn reported_block_is_remembered_as_signed_here_after_its_permit() {
+        let mut db = SlashingDb::in_memory(Root::new([7; 32])).unwrap();
+        let validator = ValidatorPubkey::new([1; 48]);
+        let slot = Slot::new(40);
+        let root = SigningRoot::new([1; 32]);
+
+        let progress = Records(&db.conn).add_validator(&validator).unwrap();
+        let reported = BlockRow { root: Some(root), origin: Origin::Imported };
+        Records(&db.conn).insert_block(&progress, slot, reported).unwrap();
+        db.progress_cache.insert(validator, progress);
+
+        let _permit = db.permit_block(validator, slot, root).unwrap().unwrap();
+        let recorded = Records(&db.conn).block_at(&progress, slot).unwrap();
+        assert_eq!(recorded, Some(BlockRow { root: Some(root), origin: Origin::SignedHere }));
+    }
+
+    #[test]
+    fn history_with_a_surround_vote_above_its_watermark_does_not_load() {
+        let (conn, _) = history_with_targets(&[3, 4, 5]);
+        conn.execute("UPDATE validators SET floor_source = 1, floor_target = 3", []).unwrap();
+        assert!(load_progress(&conn).is_ok());
+
+        conn.execute("UPDATE attestations SET source = 0 WHERE target = 5", []).unwrap();
+        let loaded = load_progress(&conn);
+        assert!(matches!(loaded, Err(StorageError::Damaged { .. })), "{loaded:?}");
     }
 
     /// One validator with imported attestations. The first one is its watermark.
