@@ -558,6 +558,29 @@ mod tests {
     }
 
     #[test]
+    fn attestation_in_the_last_recordable_epoch_has_no_later_neighbor() {
+        let (conn, progress) = history_with_targets(&[3, LAST_RECORDABLE]);
+
+        let found = Records(&conn).neighbors(&progress, Epoch::new(LAST_RECORDABLE)).unwrap();
+        assert_eq!(found.above, None);
+    }
+
+    #[test]
+    fn search_for_the_latest_targets_stops_once_it_has_enough_validators() {
+        let (conn, _) = history_with_targets(&[]);
+        let records = Records(&conn);
+        for (key, target) in [(2, 5), (3, 4)] {
+            let mut progress = records.add_validator(&ValidatorPubkey::new([key; 48])).unwrap();
+            let epochs = AttestationEpochs { source: Epoch::new(1), target: Epoch::new(target) };
+            let row = Row { epochs, root: None, origin: Origin::SignedHere };
+            records.insert_attestation(&mut progress, &row).unwrap();
+        }
+
+        let found = records.latest_signed_targets(1).unwrap();
+        assert_eq!(Vec::from_iter(found.into_values()), [Epoch::new(5)]);
+    }
+
+    #[test]
     fn missing_row_before_a_gap_is_reported_as_damage() {
         let (conn, progress) = history_with_targets(&[3, 4, 7]);
         conn.execute("DELETE FROM attestations WHERE target = 4", []).unwrap();

@@ -761,7 +761,7 @@ fn ended_bound_of_new_key_shares_does_not_return_when_answers_are_discarded() {
 }
 
 #[test]
-fn sleep_before_the_answers_arrive_turns_a_restart_into_a_pause() {
+fn sleep_before_the_answers_arrive_turns_a_restart_into_a_pause_if_it_skips_an_epoch() {
     for (now, needed, last) in [(10, 2, 10), (11, 3, 12)] {
         let mut check = start(None);
         check.restart_after_clock_jump(Epoch::new(9), Epoch::new(now));
