@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
 
     let mut selected = Vec::from_iter(&mutants);
-    if arguments.survivors {
+    if arguments.survivors && arguments.minutes > 0 {
         selected.retain(|mutant| results.is_unexplained(mutant, &explained));
         for mutant in &selected {
             results.record(mutant, Outcome::Survived { stages: 0 })?;
@@ -152,7 +152,16 @@ impl Shard {
 fn report(mutants: &[Mutant], results: &Results, explained: &BTreeSet<String>) -> Result<()> {
     print_line(&format!("\n{}", results.table(mutants, explained)));
 
-    let unexplained = mutants.iter().filter(|mutant| results.is_unexplained(mutant, explained));
+    let (pending, finished): (Vec<_>, Vec<_>) =
+        mutants.iter().partition(|mutant| results.is_pending(mutant, explained));
+    if !pending.is_empty() {
+        let count = pending.len();
+        print_line(&format!(
+            "Mutants with tests left: {count}. To continue, run: cargo xtask mutants"
+        ));
+    }
+
+    let unexplained = finished.iter().filter(|mutant| results.is_unexplained(mutant, explained));
     let unexplained = Vec::from_iter(
         unexplained.map(|mutant| format!("{}\n    {}", mutant.location(), mutant.key)),
     );
@@ -166,9 +175,7 @@ fn report(mutants: &[Mutant], results: &Results, explained: &BTreeSet<String>) -
         steps::list("Explained, but caught or no longer in the code", &obsolete),
     );
 
-    if mutants.iter().any(|mutant| results.outcome(mutant).is_none()) {
-        print_line("No unexplained survivors so far. To continue, run: cargo xtask mutants");
-    } else {
+    if pending.is_empty() {
         print_line("All mutants have been tried, and every survivor is explained.");
     }
     Ok(())

@@ -15,7 +15,7 @@ pub(super) enum Outcome {
     /// It doesn't compile.
     Unviable,
     Caught,
-    /// A test binary ran out of CPU time, which counts as caught.
+    /// A test binary reached its limit on CPU time or memory, which counts as caught.
     Hung,
     /// It has passed this many of its crate's stages.
     Survived {
@@ -63,16 +63,26 @@ impl Results {
             && !explained.contains(&mutant.key)
     }
 
+    /// Whether a mutant has stages left to run. An explained survivor skips the slow searches.
+    pub(super) fn is_pending(&self, mutant: &Mutant, explained: &BTreeSet<String>) -> bool {
+        let Some(position) = self.next_stage(mutant) else { return false };
+        let package = CRATES.iter().find(|package| package.name == mutant.package);
+        let stage = package.and_then(|package| package.stages.get(position));
+        stage.is_some_and(|stage| !stage.is_search || !explained.contains(&mutant.key))
+    }
+
     pub(super) fn table(&self, mutants: &[Mutant], explained: &BTreeSet<String>) -> String {
-        let titles = ["mutants", "tried", "unviable", "caught", "explained", "unexplained"];
+        let titles = ["mutants", "tried", "unviable", "caught", "hung", "explained", "unexplained"];
         let mut table = format_row("", titles.map(str::to_owned));
         for package in &CRATES {
-            let [mut untried, mut unviable, mut caught, mut excused, mut unexplained] = [0; 5];
+            let [mut untried, mut unviable, mut caught, mut hung, mut excused, mut unexplained] =
+                [0; 6];
             for mutant in mutants.iter().filter(|mutant| mutant.package == package.name) {
                 match self.outcome(mutant) {
                     None => untried += 1,
                     Some(Outcome::Unviable) => unviable += 1,
-                    Some(Outcome::Caught | Outcome::Hung) => caught += 1,
+                    Some(Outcome::Caught) => caught += 1,
+                    Some(Outcome::Hung) => hung += 1,
                     Some(Outcome::Survived { .. }) if explained.contains(&mutant.key) => {
                         excused += 1;
                     }
@@ -80,8 +90,8 @@ impl Results {
                 }
             }
 
-            let tried: usize = unviable + caught + excused + unexplained;
-            let counts = [tried + untried, tried, unviable, caught, excused, unexplained];
+            let tried: usize = unviable + caught + hung + excused + unexplained;
+            let counts = [tried + untried, tried, unviable, caught, hung, excused, unexplained];
             table.push_str(&format_row(package.name, counts.map(|count| count.to_string())));
         }
         table
@@ -95,6 +105,6 @@ impl Results {
     }
 }
 
-fn format_row(name: &str, cells: [String; 6]) -> String {
+fn format_row(name: &str, cells: [String; 7]) -> String {
     format!("{name:<16}{}\n", cells.map(|cell| format!("{cell:>12}")).concat())
 }

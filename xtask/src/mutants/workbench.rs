@@ -22,6 +22,10 @@ const EVERYDAY_CPU_SECONDS: u32 = 60;
 const SEARCH_CPU_SECONDS: u32 = 600;
 /// Stops a mutant that allocates in an endless loop.
 const MEMORY_KIB: u32 = 4 << 20;
+/// What the log says when a test binary reaches one of those limits. Signal 24 is SIGXCPU.
+const LIMIT_FAILURES: [&str; 2] = ["(signal: 24", "memory allocation of"];
+/// What it says when a build or test has failed through no fault of the mutant.
+const MACHINE_FAILURES: [&str; 2] = ["(signal: 9", "No space left on device"];
 
 pub(super) struct Workbench {
     folder: PathBuf,
@@ -89,9 +93,16 @@ impl Workbench {
             let log = fs::read(output.join(text_at(entry, "/log_path")))?;
             let log = String::from_utf8_lossy(&log);
 
+            ensure!(
+                !MACHINE_FAILURES.iter().any(|failure| log.contains(failure)),
+                "the machine ran out of memory or disk space while it tried {}",
+                mutant.name
+            );
+
+            let hit_limit = LIMIT_FAILURES.iter().any(|failure| log.contains(failure));
             let outcome = match text_at(entry, "/summary") {
                 "MissedMutant" => Outcome::Survived { stages: position + 1 },
-                "CaughtMutant" if log.contains("SIGXCPU") => Outcome::Hung,
+                "CaughtMutant" if hit_limit => Outcome::Hung,
                 "CaughtMutant" => Outcome::Caught,
                 "Unviable" => Outcome::Unviable,
                 other => bail!("unexpected outcome {other:?} for {}", mutant.name),
@@ -167,6 +178,13 @@ fn mirror(original: &Path, copy: &Path) -> Result<()> {
     if !original.is_file() {
         if copy.is_file() {
             fs::remove_file(copy)?;
+        }
+
+        // Cargo would take the empty directory of a moved crate for a workspace member.
+        for folder in copy.ancestors().skip(1) {
+            if fs::remove_dir(folder).is_err() {
+                break;
+            }
         }
         return Ok(());
     }
