@@ -330,7 +330,8 @@ mod tests {
     #[test]
     fn signature_keeps_its_own_factor_in_a_part_of_the_batch() {
         let mut claims = [1, 2, 3, 4].map(claim);
-        (claims[2].1, claims[3].1) = (claims[3].1, claims[2].1);
+        let [.., third, fourth] = &mut claims;
+        std::mem::swap(&mut third.1, &mut fourth.1);
 
         for (factors, expected) in [([1, 2, 3, 3], true), ([3, 3, 1, 2], false)] {
             let bytes = factors.map(u16::to_le_bytes).concat();
