@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_crypto::SecretKey;
 use hearth_home::{Installation, InstallationError};
-use hearth_signer::{Binding, SealError, SealingKey, Signer};
+use hearth_signer::{Binding, SealError, SealingKey, Signer, map_parallel};
 use hearth_slashing::{
     Agreements, EpochStart, Fence, Gap, ImportError, StorageError, ValidatorPast,
 };
@@ -32,6 +32,8 @@ use crate::{HexBytes, OpenFailure, Perform, SignerError, SignerState};
 /// File with the sealed key of an operator.
 pub const OPERATOR_KEY: &str = "operator-key.sealed";
 const HEADER: &[u8] = b"hearth-ssv-operator-key-1\n";
+/// Decrypting one key share takes milliseconds, which is worth a thread.
+const SHARES_PER_THREAD: usize = 1;
 
 /// Encrypts an operator key, and returns the content for the [`OPERATOR_KEY`] file.
 pub fn seal_operator_key(key: &OperatorPrivateKey, sealing: &SealingKey) -> Vec<u8> {
@@ -236,30 +238,33 @@ impl Hold {
         signer.bind(&bindings)?;
 
         // A share that couldn't be bound to its validator is skipped, and reported as unusable.
-        let mut new_by_first_epoch: BTreeMap<Epoch, Vec<ValidatorPubkey>> = BTreeMap::new();
-        for (validator, share) in &self.shares {
-            if !held.contains_key(validator) && signer.is_bound(&binding_for(validator, share)) {
-                new_by_first_epoch.entry(share.first).or_default().push(*validator);
-            }
-        }
+        let new_shares = Vec::from_iter(self.shares.iter().filter(|(validator, share)| {
+            !held.contains_key(*validator) && signer.is_bound(&binding_for(validator, share))
+        }));
 
+        // The fences are stored before the shares are added, so none can sign before its `first`.
+        let mut new_by_first_epoch: BTreeMap<Epoch, Vec<ValidatorPubkey>> = BTreeMap::new();
+        for (validator, share) in &new_shares {
+            new_by_first_epoch.entry(share.first).or_default().push(**validator);
+        }
         for (first, validators) in new_by_first_epoch {
-            // The fence is stored before the shares are added, so none can sign before `first`.
             let start = EpochStart::new(spec, first);
             signer.history().raise_watermarks_to_fence(
                 &validators,
                 Fence { epoch: first },
                 start,
             )?;
+        }
 
-            for validator in &validators {
-                let Some(share) = self.shares.get(validator) else { continue };
-                if let Some(secret) = decrypt_registered_share(key, share) {
-                    signer.add_share(*validator, secret);
-                }
-                // Remember the share even if it didn't decrypt, so that we don't try it again.
-                held.insert(*validator, share.clone());
+        let decrypted = map_parallel(new_shares, SHARES_PER_THREAD, |(validator, share)| {
+            (validator, share, decrypt_registered_share(key, share))
+        });
+        for (validator, share, secret) in decrypted {
+            if let Some(secret) = secret {
+                signer.add_share(*validator, secret);
             }
+            // Remember the share even if it didn't decrypt, so that we don't try it again.
+            held.insert(*validator, share.clone());
         }
 
         let unusable = self

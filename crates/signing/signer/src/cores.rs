@@ -1,6 +1,7 @@
 //! Runs CPU-heavy work, such as decrypting keystores or signing a batch, on several threads.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
@@ -8,6 +9,21 @@ use std::thread;
 /// Cores available to this process.
 pub(crate) fn available_cores() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
+}
+
+/// Runs `work` on every item, and returns the results in the order of the items. It uses as many
+/// cores as can each get `items_per_thread` items, because starting a thread takes time too.
+pub fn map_parallel<T: Send, R: Send>(
+    items: Vec<T>,
+    items_per_thread: usize,
+    work: impl Fn(T) -> R + Sync,
+) -> Vec<R> {
+    let wanted = items.len() / items_per_thread.max(1);
+    // Counting the cores reads several files, so a small batch doesn't.
+    let threads = if wanted > 1 { wanted.min(available_cores()) } else { 1 };
+    let Ok(results) =
+        try_map_parallel(items, threads, |item| Ok::<_, Infallible>(work(item)), drop);
+    results
 }
 
 /// Runs `work` on every item, using up to `max_threads` threads. Calls `on_progress` with the

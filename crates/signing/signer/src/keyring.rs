@@ -12,7 +12,7 @@ use hearth_types::{ChainSpec, SignatureBytes, SigningRoot, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::cores::{available_cores, try_map_parallel};
+use crate::cores::map_parallel;
 use crate::{Binding, DomainError, NonSlashableMessage};
 
 /// Signatures needed to make another thread worthwhile. A signature takes 0.3 ms, and starting a
@@ -117,14 +117,7 @@ impl Keyring {
         &self,
         permits: Vec<Result<SigningPermit, E>>,
     ) -> Vec<Result<Result<SignatureBytes, UnknownValidator>, E>> {
-        let threads = available_cores().min(permits.len() / PERMITS_PER_THREAD);
-        let sign = |permit: Result<SigningPermit, E>| -> Result<_, std::convert::Infallible> {
-            Ok(permit.map(|permit| self.sign(permit)))
-        };
-
-        // The closure can't fail, so one refusal doesn't stop the rest. No progress is reported.
-        let Ok(signatures) = try_map_parallel(permits, threads, sign, |_| {});
-        signatures
+        map_parallel(permits, PERMITS_PER_THREAD, |permit| permit.map(|permit| self.sign(permit)))
     }
 
     /// Signs a non-slashable message with the share of `validator`.

@@ -37,6 +37,7 @@ mod seal;
 mod signer;
 
 pub use bindings::{BINDINGS_FILE, Binding};
+pub use cores::map_parallel;
 pub use folder::Progress;
 pub use hearth_keystore as keystore;
 pub use hearth_types::{
