@@ -28,6 +28,8 @@ pub(crate) struct PartialSigContainer {
     received: Received,
     /// How many gossip messages have been stored from each operator.
     message_counts: BTreeMap<OperatorId, usize>,
+    /// The valid group signatures that [`Self::combine`] hasn't returned yet.
+    verified: BTreeMap<(ValidatorIndex, SigningRoot), SignatureBytes>,
 }
 
 /// The result of [`PartialSigContainer::combine`].
@@ -138,45 +140,32 @@ impl PartialSigContainer {
         is_chosen: impl Fn(&SigningItem) -> bool,
     ) -> Combined {
         let quorum = committee.seats.quorum();
-        let mut ready_by_root: BTreeMap<SigningRoot, Vec<&SigningItem>> = BTreeMap::new();
-        for item in self.wanted.iter().filter(|item| is_chosen(item)) {
-            if self
-                .received
-                .get(&storage_key(item))
-                .is_some_and(|partials| partials.len() >= quorum)
-            {
-                ready_by_root.entry(item.root).or_default().push(item);
-            }
-        }
+        verify_in_batches(&mut [self], quorum, &is_chosen);
 
-        let mut signatures = BTreeMap::new();
+        // What is left was in a batch with something invalid, so go through it one by one.
         let mut invalid = BTreeSet::new();
-        for (root, items) in ready_by_root {
-            // Try all validators that sign this root in one batch.
-            if let Some(batch) = group_signatures(&root, &items, &self.received, quorum) {
-                signatures.extend(items.into_iter().map(storage_key).zip(batch));
+        for item in self.wanted.iter().filter(|item| is_chosen(item)) {
+            let key = storage_key(item);
+            let Some(partials) = self.received.get_mut(&key) else { continue };
+            if self.verified.contains_key(&key) || partials.len() < quorum {
                 continue;
             }
 
-            // Something in the batch is invalid, so go through the validators one by one.
-            for item in items {
-                let mut signature = group_signature(item, &self.received, quorum);
-                if signature.is_none()
-                    && let Some(partials) = self.received.get_mut(&storage_key(item))
-                {
-                    invalid.extend(remove_invalid(committee, item, partials));
-                    signature = group_signature(item, &self.received, quorum);
-                }
-                if let Some(signature) = signature {
-                    signatures.insert(storage_key(item), signature);
-                }
+            let mut signature = group_signature(item, partials, quorum);
+            if signature.is_none() {
+                invalid.extend(remove_invalid(committee, item, partials));
+                signature = group_signature(item, partials, quorum);
             }
+            self.verified.extend(signature.map(|signature| (key, signature)));
         }
 
         let mut complete = Vec::new();
-        for item in self.wanted.extract_if(.., |item| signatures.contains_key(&storage_key(item))) {
-            if let Some(signature) = signatures.get(&storage_key(&item)) {
-                complete.push((item, *signature));
+        let is_done = |item: &mut SigningItem| {
+            is_chosen(item) && self.verified.contains_key(&storage_key(item))
+        };
+        for item in Vec::from_iter(self.wanted.extract_if(.., is_done)) {
+            if let Some(signature) = self.verified.remove(&storage_key(&item)) {
+                complete.push((item, signature));
             }
         }
         Combined { complete, invalid }
@@ -187,35 +176,61 @@ const fn storage_key(item: &SigningItem) -> (ValidatorIndex, SigningRoot) {
     (item.validator_id.1, item.root)
 }
 
+/// Combines and verifies the wanted messages that pass `is_chosen` and have a quorum, and leaves the
+/// results for [`PartialSigContainer::combine`]. All messages with the same root share one check,
+/// whichever container they're in. If that check fails, none of them gets a result.
+pub(crate) fn verify_in_batches(
+    containers: &mut [&mut PartialSigContainer],
+    quorum: usize,
+    is_chosen: impl Fn(&SigningItem) -> bool,
+) {
+    let mut batches: BTreeMap<SigningRoot, (Vec<_>, Vec<_>)> = BTreeMap::new();
+    for (position, container) in containers.iter().enumerate() {
+        for item in container.wanted.iter().filter(|item| is_chosen(item)) {
+            let key = storage_key(item);
+            if !container.verified.contains_key(&key)
+                && let Some(partials) = container.received.get(&key)
+                && let Some(set) = first_quorum(item, partials, quorum)
+            {
+                let (places, sets) = batches.entry(item.root).or_default();
+                places.push((position, key));
+                sets.push(set);
+            }
+        }
+    }
+
+    for (root, (places, sets)) in batches {
+        let signatures = recombine_and_verify(&root, &sets).unwrap_or_default();
+        for ((position, key), signature) in places.into_iter().zip(signatures) {
+            if let Some(container) = containers.get_mut(position) {
+                container.verified.insert(key, signature);
+            }
+        }
+    }
+}
+
 /// Combines the first quorum of one message's partial signatures. Returns `None` if there are too
 /// few, or if the result isn't valid.
 fn group_signature(
     item: &SigningItem,
-    received: &Received,
+    partials: &PartialsByOperator,
     quorum: usize,
 ) -> Option<SignatureBytes> {
-    group_signatures(&item.root, &[item], received, quorum)?.pop()
+    recombine_and_verify(&item.root, &[first_quorum(item, partials, quorum)?])?.pop()
 }
 
-/// The group signatures of several messages with the same root, if all of them are valid.
-fn group_signatures(
-    root: &SigningRoot,
-    items: &[&SigningItem],
-    received: &Received,
+/// The key of a message's validator, with the first quorum of its partial signatures. Returns `None`
+/// if there are too few.
+fn first_quorum(
+    item: &SigningItem,
+    partials: &PartialsByOperator,
     quorum: usize,
-) -> Option<Vec<SignatureBytes>> {
-    let mut sets = Vec::new();
-    for item in items {
-        let partials = received.get(&storage_key(item))?;
-        if partials.len() < quorum {
-            return None;
-        }
-
-        let first_quorum = partials.iter().take(quorum).map(|(id, bytes)| (*id, *bytes)).collect();
-        let validator_key = PublicKey::from_bytes(item.validator_id.0.as_bytes()).ok()?;
-        sets.push((validator_key, first_quorum));
+) -> Option<(PublicKey, Vec<(OperatorId, SignatureBytes)>)> {
+    if partials.len() < quorum {
+        return None;
     }
-    recombine_and_verify(root, &sets)
+    let validator_key = PublicKey::from_bytes(item.validator_id.0.as_bytes()).ok()?;
+    Some((validator_key, partials.iter().take(quorum).map(|(id, bytes)| (*id, *bytes)).collect()))
 }
 
 /// Removes the invalid partial signatures of a message, and returns the operators that sent them.

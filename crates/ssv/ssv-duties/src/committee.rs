@@ -23,6 +23,7 @@ use hearth_types::{
 use quorums::QuorumWatch;
 
 use crate::address::{Executor, RunnerRole};
+use crate::collection::verify_in_batches;
 use crate::inbox::Inbox;
 use crate::message::VerifiedMessage;
 use crate::outcome::Outcomes;
@@ -193,6 +194,11 @@ impl CommitteeWork {
 
     /// Advances the runs whose timers have expired, and reports the duty results that are due.
     pub(crate) fn tick(&mut self, step: StepContext<'_>, out: &mut Vec<Output>) {
+        // Each attester has a run of its own, but their selection proofs all sign the same slot.
+        let due_proofs =
+            self.runs.values_mut().filter_map(|run| run.due_selection_proofs(step.now));
+        verify_in_batches(&mut Vec::from_iter(due_proofs), self.committee.seats.quorum(), |_| true);
+
         let due_runs: Vec<RunId> = self
             .runs
             .iter()

@@ -264,10 +264,22 @@ impl DutyRunner {
         self.unreported_decision.take()
     }
 
+    /// The partial signatures of the selection proofs, if the next tick is going to combine them.
+    pub(crate) fn due_selection_proofs(
+        &mut self,
+        now: UnixMillis,
+    ) -> Option<&mut PartialSigContainer> {
+        self.is_selection_due(now).then_some(&mut self.pre_consensus)
+    }
+
+    fn is_selection_due(&self, now: UnixMillis) -> bool {
+        self.postponed_selection.as_ref().is_some_and(|selection| selection.until <= now)
+    }
+
     /// Does the work of each timer that has expired.
     pub(crate) fn tick(&mut self, results: SlotResults, context: &mut Context<'_>) {
         let now = context.now;
-        if self.postponed_selection.as_ref().is_some_and(|selection| selection.until <= now) {
+        if self.is_selection_due(now) {
             self.resume_selection(context);
         }
         if self.sync_messages_at.take().is_some() {

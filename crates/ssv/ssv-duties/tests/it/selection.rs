@@ -46,3 +46,28 @@ fn proofs_follow_the_block_and_the_vote_and_delay_no_aggregate() {
         assert!(world.reports.iter().any(is_submitted), "{kind:?}");
     }
 }
+
+/// The proofs of a slot's attesters are verified together.
+#[test]
+fn every_attester_of_a_slot_aggregates_whoever_forges_its_proofs() {
+    for forger in [None, Some(0), Some(3)] {
+        let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 12, |chain| {
+            chain.with_all_duties().with_blocks_every(1_000)
+        });
+        world.run_to(SLOT.get());
+        if let Some(forger) = forger {
+            world.programs[forger].forges = true;
+        }
+        world.run_to(SLOT.get() + 1);
+
+        let served = world.chain.served(SLOT, false);
+        let (_, aggregates) = served.iter().find(|(name, _)| *name == "aggregate").unwrap();
+        assert_eq!((aggregates.due, aggregates.done), (3, 3), "{forger:?}");
+
+        let mut blamed = world.programs[1].reports.iter().filter_map(|report| match report {
+            DutyEvent::Misbehaved { operator, .. } => Some(operator.position()),
+            _ => None,
+        });
+        assert!(blamed.all(|operator| Some(operator) == forger), "{forger:?}");
+    }
+}
