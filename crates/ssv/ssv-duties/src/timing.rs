@@ -52,7 +52,7 @@ pub(crate) fn round_end(
     now: UnixMillis,
 ) -> UnixMillis {
     let kind = match role {
-        RunnerRole::Proposer => return now.saturating_add(spec.slot_ms() / 8),
+        RunnerRole::Proposer => return now.saturating_add(block_round_ms(spec)),
         RunnerRole::Aggregator => DutyKind::Aggregator,
         RunnerRole::Contribution => DutyKind::SyncContribution,
         _ => DutyKind::Attester,
@@ -61,6 +61,10 @@ pub(crate) fn round_end(
     let short_rounds_ms = round.min(SHORT_ROUNDS) * spec.slot_ms() / 6;
     let long_rounds_ms = round.saturating_sub(SHORT_ROUNDS).saturating_mul(10 * spec.slot_ms());
     spec.due(Duty { slot, kind }).saturating_add(short_rounds_ms).saturating_add(long_rounds_ms)
+}
+
+fn block_round_ms(spec: &ChainSpec) -> u64 {
+    spec.slot_ms() / 8
 }
 
 /// The earliest time at which a round may be cut short because its leader seems to be offline.
@@ -72,10 +76,15 @@ pub(crate) fn silent_leader_deadline(
     round: Round,
 ) -> Option<UnixMillis> {
     // Only the first round may end early, because peers ignore a round that is two ahead of their
-    // clock. A block's rounds never do: peers time its last round from that round's start, so they
-    // would abandon the block sooner.
-    if round != Round::FIRST || role == RunnerRole::Proposer {
+    // clock.
+    if round != Round::FIRST {
         return None;
+    }
+
+    // Peers time a block's last round from that round's start, and then abandon the block. So it
+    // must not begin so early that it ends before attestations are due.
+    if role == RunnerRole::Proposer {
+        return Some(spec.attestation_due(slot).saturating_sub(block_round_ms(spec)));
     }
 
     // If the leader has just come back, its first messages need time to arrive.

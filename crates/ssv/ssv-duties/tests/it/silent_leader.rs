@@ -8,6 +8,7 @@ use hearth_sim::chain::Chain;
 use hearth_ssv_duties::Input;
 use hearth_testkit::{chain_spec, seeds};
 use hearth_types::{Duty, DutyKind, ForkName, Slot};
+use hearth_world::clients::{Clients, Route, RouteFault};
 use rand::RngExt;
 
 use crate::operator::News;
@@ -100,7 +101,7 @@ fn committee_with_one_validator_remembers_the_vote_of_the_last_epoch() {
 }
 
 #[test]
-fn aggregates_leave_the_round_early_and_blocks_keep_their_timer() {
+fn aggregates_leave_the_round_at_once_but_blocks_do_not() {
     let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 4, Chain::with_all_duties);
     world.stop(1);
     run_into(&mut world, 9, 1_500);
@@ -109,6 +110,38 @@ fn aggregates_leave_the_round_early_and_blocks_keep_their_timer() {
     for kind in [DutyKind::Proposer, DutyKind::Aggregator, DutyKind::SyncContribution] {
         assert_eq!(decided_round(&world.reports, 9, kind), Some(2), "{kind:?}");
     }
+}
+
+/// A committee whose beacon nodes need these times to build the block of slot 9.
+fn world_with_slow_blocks(building_ms: [u64; 4]) -> World {
+    let spec = chain_spec(ForkName::Gloas, 4);
+    let mut world = World::new(1, spec, 4, 4, |chain| chain.with_blocks_every(9));
+    world.delay_ms = 10;
+    world.hiccups.disable();
+    for (program, delay_ms) in world.programs.iter_mut().zip(building_ms) {
+        program.clients = Clients::default().with(Route::DutyData, RouteFault::Slow(delay_ms));
+    }
+    world
+}
+
+#[test]
+fn second_round_of_a_block_begins_in_time_however_long_the_own_block_took() {
+    let mut world = world_with_slow_blocks([1_200; 4]);
+    world.stop(1);
+
+    // Peers give the second round 1.5 seconds, which must last until attestations are due.
+    run_into(&mut world, 9, 1_500);
+    assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), None);
+    run_into(&mut world, 9, 1_500 + STEP_MS);
+    assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), Some(2));
+    assert!(world.chain.has_proposal(Slot::new(9)));
+}
+
+#[test]
+fn leader_that_is_online_keeps_the_whole_round_for_its_block() {
+    let mut world = world_with_slow_blocks([800, 2_000, 800, 800]);
+    run_into(&mut world, 9, 2_000 + STEP_MS);
+    assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), Some(1));
 }
 
 #[test]
