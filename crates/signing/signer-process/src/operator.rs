@@ -280,14 +280,15 @@ const fn binding_for(validator: &ValidatorPubkey, share: &HeldShare) -> Binding 
     Binding { share: share.public, validator: *validator }
 }
 
-/// Decrypts a key share. Returns `None` if that fails, or if it isn't the registered key.
-fn decrypt_registered_share(key: &OperatorPrivateKey, share: &HeldShare) -> Option<SecretKey> {
+/// Decrypts a key share. Returns `None` if that fails, or if it isn't the registered key. The box
+/// lets it move between threads without leaving copies.
+fn decrypt_registered_share(key: &OperatorPrivateKey, share: &HeldShare) -> Option<Box<SecretKey>> {
     let encrypted = EncryptedShare::new(share.encrypted.0.as_slice().try_into().ok()?);
     let secret = key.decrypt_share(&encrypted, &mut rand::rng())?;
     if secret.public_key().to_bytes() != *share.public.as_bytes() {
         return None;
     }
-    Some(secret)
+    Some(Box::new(secret))
 }
 
 impl Perform for StoreGap {

@@ -34,7 +34,8 @@ const PERMITS_PER_THREAD: usize = 4;
 /// }
 /// ```
 pub struct Keyring {
-    shares: BTreeMap<ValidatorPubkey, SecretKey>,
+    /// Each share is boxed, because moving a key leaves a copy that isn't wiped.
+    shares: BTreeMap<ValidatorPubkey, Box<SecretKey>>,
     /// The last signed root, hashed to the curve. It is cached because in most duties all
     /// validators sign the same root.
     last_hashed_root: Mutex<Option<HashedRoot>>,
@@ -71,7 +72,8 @@ pub enum NonSlashableRefusal {
 impl Keyring {
     /// Keyring with these shares. If a validator has two, the later one is used.
     pub fn new(shares: impl IntoIterator<Item = (ValidatorPubkey, SecretKey)>) -> Self {
-        Self { shares: shares.into_iter().collect(), last_hashed_root: Mutex::default() }
+        let shares = shares.into_iter().map(|(validator, share)| (validator, Box::new(share)));
+        Self { shares: shares.collect(), last_hashed_root: Mutex::default() }
     }
 
     /// Group public keys of the validators with a share, in ascending order.
@@ -85,7 +87,7 @@ impl Keyring {
     }
 
     /// Adds a share, or replaces that of the same validator.
-    pub(crate) fn insert(&mut self, validator: ValidatorPubkey, share: SecretKey) {
+    pub(crate) fn insert(&mut self, validator: ValidatorPubkey, share: Box<SecretKey>) {
         self.shares.insert(validator, share);
     }
 
@@ -152,7 +154,7 @@ impl Keyring {
     }
 
     fn share(&self, validator: &ValidatorPubkey) -> Result<&SecretKey, UnknownValidator> {
-        self.shares.get(validator).ok_or(UnknownValidator(*validator))
+        self.shares.get(validator).map(Box::as_ref).ok_or(UnknownValidator(*validator))
     }
 }
 

@@ -111,7 +111,7 @@ impl Signer {
     }
 
     /// Adds a share if it is bound to this validator, and wipes it otherwise.
-    pub fn add_share(&mut self, validator: ValidatorPubkey, share: SecretKey) {
+    pub fn add_share(&mut self, validator: ValidatorPubkey, share: Box<SecretKey>) {
         if self.is_bound(&share_binding(validator, &share)) {
             self.keyring.insert(validator, share);
         }

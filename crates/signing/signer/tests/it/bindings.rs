@@ -47,13 +47,13 @@ fn key_share_is_added_only_after_its_binding_is_in_the_file() {
     let folder = tempfile::tempdir().unwrap();
     let mut signer = open(folder.path(), &[]).unwrap();
     let share = ValidatorPubkey::new(secret(1).public_key().to_bytes());
-    signer.add_share(validator(1), secret(1));
+    signer.add_share(validator(1), Box::new(secret(1)));
     assert_eq!(signer.keyring().validators().len(), 0);
 
     for number in [1, 2] {
         signer.remove_share(&validator(1));
         signer.bind(&[Binding { share, validator: validator(number) }]).unwrap();
-        signer.add_share(validator(number), secret(1));
+        signer.add_share(validator(number), Box::new(secret(1)));
         assert_eq!(signer.keyring().holds(&validator(number)), number == 1);
         let stored = fs::read_to_string(folder.path().join(BINDINGS_FILE)).unwrap();
         assert_eq!(stored.trim(), format!("{share} {}", validator(1)));
