@@ -261,3 +261,71 @@ pub(crate) fn is_valid_partial(
     let Ok(signature) = Signature::from_bytes(bytes.as_bytes()) else { return false };
     signature.verify(&share_key, root)
 }
+
+#[cfg(test)]
+mod tests {
+    use hearth_crypto::SecretKey;
+    use hearth_crypto::threshold::split_at;
+    use hearth_duties::DutyMessage;
+    use hearth_testkit::chain_spec;
+    use hearth_types::{ForkName, Slot, Threshold, ValidatorPubkey};
+    use rand::SeedableRng;
+
+    use super::*;
+
+    const QUORUM: usize = 3;
+
+    /// A container with a quorum for a validator's selection proof, and the proof that it should give.
+    fn with_quorum(validator: u8) -> (PartialSigContainer, SignatureBytes) {
+        let rng = &mut rand_chacha::ChaCha8Rng::seed_from_u64(validator.into());
+        let key = SecretKey::generate(rng);
+        let slot = Slot::new(9);
+        let validator_index = ValidatorIndex::new(validator.into());
+        let item = SigningItem::new(
+            &chain_spec(ForkName::Gloas, 4),
+            slot,
+            (ValidatorPubkey::new(key.public_key().to_bytes()), validator_index),
+            DutyMessage::Selection { slot, validator_index },
+        )
+        .unwrap();
+
+        let mut container = PartialSigContainer::default();
+        container.set_wanted(std::slice::from_ref(&item));
+        let operators = [1, 2, 3].map(|id| OperatorId::new(id).unwrap());
+        let shares = split_at(&key, Threshold::default_for(4), &operators, rng);
+        for (operator, share) in operators.into_iter().zip(shares) {
+            let partial = PartialSignatureMessage {
+                signature: share.sign(&item.root).to_bytes(),
+                root: item.root,
+                signer: operator.get(),
+                validator: validator_index,
+            };
+            container.add(operator, &[partial], 1);
+        }
+        (container, key.sign(&item.root).to_bytes())
+    }
+
+    fn verify_together(containers: &mut [PartialSigContainer]) -> Vec<Option<SignatureBytes>> {
+        verify_in_batches(&mut Vec::from_iter(&mut *containers), QUORUM, |_| true);
+        containers.iter().map(|container| container.verified.values().next().copied()).collect()
+    }
+
+    #[test]
+    fn batch_gives_each_container_its_own_signature() {
+        let (mut containers, proofs): (Vec<_>, Vec<_>) = (0..3).map(with_quorum).unzip();
+        // The second one lacks a quorum, and mustn't hold up the others.
+        containers[1].received.values_mut().next().unwrap().pop_last();
+        assert_eq!(verify_together(&mut containers), [Some(proofs[0]), None, Some(proofs[2])]);
+    }
+
+    #[test]
+    fn one_forged_partial_signature_fails_the_batch_but_not_the_other_containers() {
+        let (mut containers, proofs): (Vec<_>, Vec<_>) = (0..3).map(with_quorum).unzip();
+        let forged = containers[1].received.values_mut().flat_map(BTreeMap::values_mut).next();
+        *forged.unwrap() = proofs[1];
+        assert_eq!(verify_together(&mut containers), [None; 3]);
+
+        let alone = Vec::from_iter(containers.chunks_mut(1).flat_map(verify_together));
+        assert_eq!(alone, [Some(proofs[0]), None, Some(proofs[2])]);
+    }
+}

@@ -264,7 +264,8 @@ impl DutyRunner {
         self.unreported_decision.take()
     }
 
-    /// The partial signatures of the selection proofs, if the next tick is going to combine them.
+    /// The partial signatures of the selection proofs, if their time has come. In a slot with a
+    /// block, none is ready yet, because the operators only sign them now.
     pub(crate) fn due_selection_proofs(
         &mut self,
         now: UnixMillis,

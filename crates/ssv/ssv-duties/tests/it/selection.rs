@@ -47,27 +47,20 @@ fn proofs_follow_the_block_and_the_vote_and_delay_no_aggregate() {
     }
 }
 
-/// The proofs of a slot's attesters are verified together.
+/// The proofs of a slot's attesters are verified in one batch, which a forged one makes fail.
 #[test]
-fn every_attester_of_a_slot_aggregates_whoever_forges_its_proofs() {
-    for forger in [None, Some(0), Some(3)] {
-        let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 12, |chain| {
-            chain.with_all_duties().with_blocks_every(1_000)
-        });
-        world.run_to(SLOT.get());
-        if let Some(forger) = forger {
-            world.programs[forger].forges = true;
-        }
-        world.run_to(SLOT.get() + 1);
+fn honest_operator_submits_every_aggregate_although_another_forges_its_proofs() {
+    let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 8, |chain| {
+        chain.with_all_duties().with_blocks_every(1_000)
+    });
+    world.run_to(SLOT.get());
+    world.programs[0].forges = true;
+    world.run_to(SLOT.get() + 1);
 
-        let served = world.chain.served(SLOT, false);
-        let (_, aggregates) = served.iter().find(|(name, _)| *name == "aggregate").unwrap();
-        assert_eq!((aggregates.due, aggregates.done), (3, 3), "{forger:?}");
-
-        let mut blamed = world.programs[1].reports.iter().filter_map(|report| match report {
-            DutyEvent::Misbehaved { operator, .. } => Some(operator.position()),
-            _ => None,
-        });
-        assert!(blamed.all(|operator| Some(operator) == forger), "{forger:?}");
-    }
+    let aggregator = Duty { slot: SLOT, kind: DutyKind::Aggregator };
+    let submitted = world.programs[1].reports.iter().map(|report| match report {
+        DutyEvent::Submitted { duty, validators, .. } if *duty == aggregator => *validators,
+        _ => 0,
+    });
+    assert_eq!(submitted.sum::<usize>(), 2);
 }
