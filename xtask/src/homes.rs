@@ -1,5 +1,5 @@
-//! `cargo xtask bench --homes`: four operators with a delay between them, on a private chain of
-//! Geth and Prysm.
+//! `cargo xtask bench --homes`: four operators on home connections, with a private chain of Geth
+//! and Prysm.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -22,14 +22,14 @@ const INSIDE: &str = "ip link set lo up && mkdir -p /run/netns && mount -t tmpfs
 #[group(skip)]
 #[command(next_help_heading = "Four homes")]
 pub(crate) struct Arguments {
-    /// Measure four operators with a delay between them, and run no other benchmarks. Needs Linux
+    /// Measure four operators on home connections, and run no other benchmarks. Needs Linux
     /// and root.
     ///
     /// Each operator has its own network namespace, on a private chain of Geth and Prysm. The
-    /// tables have the time from due until a beacon node has each attestation and block, its
-    /// stages, and the CPU time, memory and traffic of a node: first with all operators, then
-    /// with one stopped. The limit is four times the delay: three hops for consensus and one for
-    /// the partial signatures.
+    /// tables have the missed duties, the time from due until a beacon node has each attestation
+    /// and block, its stages, and the CPU time, memory and traffic of a node: first with all
+    /// operators, then with one stopped. The limit is four times the delay: three hops for
+    /// consensus and one for the partial signatures.
     ///
     /// One call measures one condition. Hearth runs as a cluster and as a committee of SSV Network.
     /// Each such line-up takes several minutes. Use an idle computer.
@@ -47,6 +47,12 @@ pub(crate) struct Arguments {
     /// Percentage of the packets between homes that are lost, such as 1.
     #[arg(long, value_name = "PERCENT", default_value_t = 0.0, requires = "homes", value_parser = percentage)]
     loss: f64,
+    /// Upload of each home to the other homes, or 0 for no limit.
+    #[arg(long, value_name = "MBIT", default_value_t = 10, requires = "homes", value_parser = value_parser!(u16).range(..=10_000))]
+    upload_mbit: u16,
+    /// Size of the transactions in each block. Their data is random, so it doesn't compress.
+    #[arg(long, value_name = "KB", default_value_t = 150, requires = "homes", value_parser = value_parser!(u16).range(..=500))]
+    block_kb: u16,
     /// Number of validators.
     #[arg(long, value_name = "NUMBER", default_value_t = 100, requires = "homes", value_parser = value_parser!(u16).range(1..=3_000))]
     validators: u16,
@@ -76,11 +82,11 @@ pub(crate) struct Arguments {
     /// cluster proposes half of the blocks. A p99 needs 100 samples to differ from the slowest one.
     #[arg(long, value_name = "NUMBER", default_value_t = 32, requires = "homes", value_parser = value_parser!(u16).range(1..=1_000))]
     slots: u16,
-    /// Length of a slot. With less than 12, a block that needs a second round may miss its
-    /// deadline.
+    /// Length of a slot. With less than 12, a full block or one that needs a second round may miss
+    /// its deadline.
     ///
     /// Only with 12 are the rounds of Hearth as long as those of the SSV node.
-    #[arg(long, value_name = "SECONDS", default_value_t = 4, requires = "homes", value_parser = value_parser!(u8).range(3..=12))]
+    #[arg(long, value_name = "SECONDS", default_value_t = 12, requires = "homes", value_parser = value_parser!(u8).range(3..=12))]
     slot_seconds: u8,
     /// Repeat the measurement with this Charon program.
     #[arg(long, value_name = "PROGRAM", requires = "homes")]
@@ -211,6 +217,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let condition = json!({
         "delay_ms": arguments.delay_ms,
         "loss_percent": arguments.loss,
+        "upload_mbit": (arguments.upload_mbit > 0).then_some(arguments.upload_mbit),
+        "block_kb": arguments.block_kb,
         "validators": arguments.validators,
         "sync_committee": arguments.sync_committee,
         "proposals": !arguments.no_proposals,
@@ -241,7 +249,7 @@ pub(crate) fn upload() -> Result<()> {
     runner.step("Building the measurement", realchain::external_tests("build"))?;
 
     for protocol in ["cluster", "committee"] {
-        steps::print_line(&format!("Measuring a {protocol}, for about six minutes ..."));
+        steps::print_line(&format!("Measuring a {protocol}, for about seven minutes ..."));
         let mut command = in_closed_network(&format!("realchain::homes::upload::{protocol}"));
         command.env("HEARTH_PROGRAM", steps::released("hearth")?);
         measure(command)?;

@@ -45,10 +45,14 @@ impl Blocks {
     }
 
     pub(crate) fn read_from(life: &Life, first: u64) -> Self {
+        Self::read_slots(first..life.chain.slot())
+    }
+
+    pub(crate) fn read_slots(slots: Range<u64>) -> Self {
         let block = |slot| {
             Some((slot, get(&format!("/eth/v1/beacon/blinded_blocks/{slot}"))?["message"].take()))
         };
-        Self((first..life.chain.slot()).filter_map(block).collect())
+        Self(slots.filter_map(block).collect())
     }
 
     /// Head that an attester voted for, if a block has the vote.
@@ -82,7 +86,11 @@ impl Blocks {
     /// Whether the block after `slot` has the sync committee message of a validator. `None`: there
     /// is no such block.
     fn has_sync_message(&self, life: &Life, slot: u64, index: u64) -> Option<bool> {
-        let seat = index * 512 / (FILLERS + life.keys.len()) as u64;
+        self.has_sync_seat(slot, index * 512 / (FILLERS + life.keys.len()) as u64)
+    }
+
+    /// The same for a seat in the sync committee.
+    pub(crate) fn has_sync_seat(&self, slot: u64, seat: u64) -> Option<bool> {
         Some(has_bit(
             &self.0.get(&(slot + 1))?["body"]["sync_aggregate"]["sync_committee_bits"],
             seat,

@@ -165,6 +165,28 @@ fn receipt_of(response: &Value) -> Value {
     }
 }
 
+/// Offers this many random bytes of transaction data for the next block, unless an earlier offer
+/// is still waiting.
+#[cfg(target_os = "linux")]
+pub(crate) fn offer_data(length: usize) {
+    /// Geth refuses transactions of more than 128 KiB.
+    const BYTES_PER_TRANSACTION: usize = 50_000;
+
+    let key = account_key(1);
+    let included = call(EXECUTION_PORT, "eth_getTransactionCount", &json!([ACCOUNT, "latest"]));
+    let first = next_nonce(&key);
+    if first > quantity(&included["result"]) {
+        return;
+    }
+
+    let mut data = vec![0; length];
+    rand::fill(data.as_mut_slice());
+    for (nonce, part) in (first..).zip(data.chunks(BYTES_PER_TRANSACTION)) {
+        let response = send_as(&key, nonce, ACCOUNT, 0, part, 0);
+        assert!(response["result"].is_string(), "{response}");
+    }
+}
+
 /// Gives the account for blobs its ether.
 pub(crate) fn fund_blobs() {
     pay("0x2B5AD5c4795c026514f8317c7a215E218DcCD6cF", 100 * GWEI * GWEI, &[]);

@@ -4,8 +4,12 @@ use serde::{Deserialize, Serialize};
 use xtask::steps::SKIPPED;
 
 /// Rows in the tables of `cargo xtask bench --homes` that must be zero.
-const FAULTS: [&str; 3] =
-    ["attestation: duties missed", "block: duties missed", "messages that SSV nodes rejected"];
+const FAULTS: [&str; 4] = [
+    "attestation: duties missed",
+    "block: duties missed",
+    "sync committee message: duties missed",
+    "messages that SSV nodes rejected",
+];
 
 /// Sign that a task has checked its subject.
 #[derive(Clone, Copy, Debug)]

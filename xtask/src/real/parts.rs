@@ -126,8 +126,7 @@ pub(super) fn all(finder: &Finder, links: &Path) -> Vec<Part> {
     parts.extend(on_the_chain(finder, links).into_iter().map(|part| part.only_if(&root)));
     parts.extend(external(finder));
 
-    let mixed = Part::new("ssv-node", "bench --homes --line-ups mixed --slot-seconds 12 --chain")
-        .argument(links);
+    let mixed = Part::new("ssv-node", "bench --homes --line-ups mixed --chain").argument(links);
     let mixed = mixed.argument("--ssv-node".as_ref()).argument(&links.join("ssvnode"));
     let mixed = mixed.needs(finder, realchain::PROGRAMS).needs(finder, ["ssvnode"]).only_if(&root);
     parts.push(Part { evidence: Evidence::Figures, ..mixed });

@@ -1,8 +1,9 @@
-//! Measures four operators in four homes, with a delay between them. `cargo xtask bench --homes`
-//! runs it.
+//! Measures four operators in four homes, with slow uploads and a delay between them.
+//! `cargo xtask bench --homes` runs it.
 
 mod chart;
 mod committee;
+mod duties;
 mod line_up;
 mod network;
 mod nodes;
@@ -12,6 +13,7 @@ mod report;
 mod requests;
 mod stages;
 mod table;
+mod transactions;
 mod upload;
 mod usage;
 mod verdicts;
@@ -34,6 +36,7 @@ use period::Period;
 use recorder::Recorder;
 use report::{LEGEND, Run, print_tables};
 use table::Column;
+use transactions::while_filling_blocks;
 use verdicts::{DebugLogs, Verdicts};
 
 /// Every line-up is measured from the start of the second epoch. That's the first one in which
@@ -52,6 +55,8 @@ const SSV_SLOT_SECONDS: u64 = 12;
 struct Condition {
     delay_ms: u64,
     loss_percent: f64,
+    upload_mbit: Option<u64>,
+    block_kb: usize,
     validators: usize,
     sync_committee: usize,
     proposals: bool,
@@ -73,11 +78,16 @@ impl Condition {
 
     /// The conditions in one line, for the chart.
     fn caption(&self) -> String {
-        let Self { delay_ms, validators, slots, slot_seconds, .. } = self;
+        let Self { delay_ms, block_kb, validators, slots, slot_seconds, .. } = self;
         format!(
-            "Four operators, {delay_ms} ms apart, with {validators} validators. {slots} slots of \
-             {slot_seconds} s on Geth and Prysm. Shorter bars are better."
+            "Four operators, {delay_ms} ms apart, {}. {validators} validators, {block_kb} kB \
+             blocks, {slots} slots of {slot_seconds} s. Shorter bars are better.",
+            self.upload()
         )
+    }
+
+    fn upload(&self) -> String {
+        self.upload_mbit.map_or("unlimited upload".into(), |mbit| format!("{mbit} Mbit/s upload"))
     }
 
     const fn rounded(&self, slots: u64) -> u64 {
@@ -94,6 +104,9 @@ fn measurement() {
     condition.sync_committee = condition.sync_committee.min(condition.validators);
     condition.slots = condition.rounded(condition.slots);
     let homes = Homes::connect(condition.delay_ms, condition.loss_percent);
+    if let Some(mbit) = condition.upload_mbit {
+        homes.limit_upload(mbit);
+    }
     let recorder = Recorder::start();
 
     let mut complete = Vec::new();
@@ -133,7 +146,11 @@ fn measure_all(run: usize, condition: &Condition, homes: &Homes, recorder: &Reco
             Protocol::Ssv => tempfile::tempdir().expect("a temporary folder"),
         };
         let columns = catch_unwind(AssertUnwindSafe(|| {
-            measure(line_up, condition, folder.path(), homes, recorder)
+            println!("{}: starting the chain", line_up.name());
+            let chain = start_chain(line_up, condition, folder.path());
+            while_filling_blocks(&chain, condition.block_kb, || {
+                measure(line_up, condition, &chain, homes, recorder)
+            })
         }));
         let in_path = name.to_lowercase().replace(' ', "-");
         let logs = keep_logs(folder.path(), &format!("realchain/homes-{in_path}-{run}"));
@@ -169,28 +186,27 @@ fn start_chain(line_up: LineUp, condition: &Condition, folder: &Path) -> Chain {
     chain
 }
 
-/// Runs a line-up on a new chain: first with all operators, then, if asked, without the last one.
+/// Runs a line-up on its chain: first with all operators, then, if asked, without the last one.
 fn measure(
     line_up: LineUp,
     condition: &Condition,
-    folder: &Path,
+    chain: &Chain,
     homes: &Homes,
     recorder: &Recorder,
 ) -> Vec<Column> {
     let report = |progress: &str| println!("{}: {progress}", line_up.name());
-    report("starting the chain");
-    let chain = start_chain(line_up, condition, folder);
+    let folder = &chain.folder;
     let _relay = (line_up == LineUp::Charon).then(|| nodes::start_relay(homes, folder));
     chain.sleep_until(line_up.start_slot(condition));
     report(&format!("starting the nodes in slot {}", chain.slot()));
     recorder.clear();
-    let mut nodes = Nodes::start(line_up, homes, folder, &chain, condition.validators);
+    let mut nodes = Nodes::start(line_up, homes, folder, chain, condition.validators);
     assert!(chain.slot() < FIRST_SLOT, "the nodes started too late. Use an idle computer");
 
     let watch = |slots: Range<u64>, nodes: &mut Nodes| {
         let seconds = (slots.end - chain.slot()) * condition.slot_seconds;
         report(&format!("measuring from slot {}, done in {seconds} s", slots.start));
-        Period::watch(slots, &chain, nodes, homes)
+        Period::watch(slots, chain, nodes, homes)
     };
     let all = watch(condition.slots_from(FIRST_SLOT), &mut nodes);
     // The last duty may still need all operators.
@@ -209,7 +225,7 @@ fn measure(
     let exchanges = recorder.exchanges();
     let events = stages::Events::read(&nodes.logs());
     let column = |period: &Period, verdicts: &Verdicts| {
-        let mut column = period.column(&chain, &exchanges, &events, condition);
+        let mut column = period.column(chain, &exchanges, &events, condition);
         if line_up.programs().contains(&Program::SsvNode) {
             verdicts.add_to(&mut column);
         }

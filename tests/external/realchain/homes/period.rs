@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use serde_json::Value;
-
 use super::Condition;
+use super::duties::Duties;
 use super::line_up::{LineUp, Program, Protocol};
 use super::network::{Homes, RELAY, Traffic};
 use super::nodes::Nodes;
@@ -14,8 +13,7 @@ use super::requests::{Kind, arrivals_ms, clock_start_ms, fetch_ms};
 use super::stages::{Events, STAGES};
 use super::table::{Column, MISSED_DUTY_TIME, percentile};
 use super::usage::{Cores, Usage};
-use crate::realchain::chain::{BEACON_PORT, Chain, FILLERS, SLOTS, get};
-use crate::realchain::http::{items, number, request};
+use crate::realchain::chain::{Chain, SLOTS};
 
 /// Load of the cores in a slot from which they count as full. Duties come in bursts, so they wait
 /// well below 100 %.
@@ -29,9 +27,7 @@ pub(super) const RESIDENT_MEMORY: &str = "resident memory of the largest node, M
 pub(super) struct Period {
     line_up: LineUp,
     slots: Range<u64>,
-    /// Our duties by slot and validator, as the beacon node lists them.
-    attesters: BTreeSet<(u64, u64)>,
-    proposers: BTreeSet<(u64, u64)>,
+    duties: Duties,
     /// Usage of each running node, by home.
     usage: Vec<Usage>,
     traffic: Traffic,
@@ -48,8 +44,7 @@ impl Period {
         homes: &Homes,
     ) -> Self {
         let processes = nodes.processes();
-        let mut attesters = BTreeSet::new();
-        let mut proposers = BTreeSet::new();
+        let mut duties = Duties::new(slots.clone());
         let mut busy_percent = Vec::new();
         chain.sleep_until(slots.start);
         homes.take_traffic();
@@ -59,9 +54,7 @@ impl Period {
             if slot == slots.start || slot % SLOTS == 0 {
                 // Between the attestation and the aggregate, these requests delay no measured duty.
                 std::thread::sleep(std::time::Duration::from_millis(chain.slot_ms * 6 / 10));
-                let [attest, propose] = duties(slot / SLOTS, nodes.validators);
-                attesters.extend(attest.into_iter().filter(|(slot, _)| slots.contains(slot)));
-                proposers.extend(propose.into_iter().filter(|(slot, _)| slots.contains(slot)));
+                duties.fetch(slot / SLOTS, nodes.validators);
             }
             chain.sleep_until(slot + 1);
             busy_percent.push(Cores::now().busy_percent_since(cores));
@@ -76,19 +69,20 @@ impl Period {
                 .map(|(node, before)| Usage::measure(node).since(before))
                 .collect(),
             slots,
-            attesters,
-            proposers,
+            duties,
             busy_percent,
         }
     }
 
     /// Slot of the last attestation or block.
     pub(super) fn last_duty(&self) -> u64 {
-        self.attesters.union(&self.proposers).last().map_or(self.slots.start, |(slot, _)| *slot)
+        let duties = [Kind::Attestation, Kind::Block].map(|kind| self.duties.of_kind(kind));
+        duties.into_iter().flatten().map(|(slot, _)| slot).max().unwrap_or(self.slots.start)
     }
 
     pub(super) fn has_attested(&self, exchanges: &[Exchange]) -> bool {
-        arrivals_ms(exchanges, Kind::Attestation).keys().any(|duty| self.attesters.contains(duty))
+        let due = self.duties.of_kind(Kind::Attestation);
+        arrivals_ms(exchanges, Kind::Attestation).keys().any(|duty| due.contains(duty))
     }
 
     pub(super) fn column(
@@ -99,8 +93,10 @@ impl Period {
         condition: &Condition,
     ) -> Column {
         let mut column = Column::new(self.line_up.name());
+        let blocks = self.duties.await_blocks(chain);
+        self.duties.add_losses(&mut column, &blocks, condition);
         for kind in [Kind::Attestation, Kind::Block] {
-            self.add_duties(
+            self.add_latencies(
                 &mut column,
                 kind,
                 chain,
@@ -113,6 +109,7 @@ impl Period {
             self.add_usage(&mut column, program);
         }
 
+        self.duties.add_block_sizes(&mut column, &blocks, condition.block_kb);
         let slots = self.slots.clone().count();
         let Traffic { bytes, packets, lost, late_ms } = &self.traffic;
         let sent: usize = bytes[..RELAY].iter().sum();
@@ -129,7 +126,7 @@ impl Period {
                 "the cores were full in {full} of {slots} slots, so times may be too high."
             ));
         }
-        if !condition.proposals && !self.proposers.is_empty() {
+        if !condition.proposals && !self.duties.of_kind(Kind::Block).is_empty() {
             column.warnings.push(
                 "NOT WITHOUT PROPOSALS. The chain gave our validators a block. Measure again."
                     .into(),
@@ -171,7 +168,7 @@ impl Period {
         }
     }
 
-    fn add_duties(
+    fn add_latencies(
         &self,
         column: &mut Column,
         kind: Kind,
@@ -180,10 +177,12 @@ impl Period {
         events: &Events,
         limit_ms: f64,
     ) {
-        let (name, duties, offset_ms) = match kind {
-            Kind::Attestation => ("attestation", &self.attesters, chain.slot_ms / 3),
-            Kind::Block => ("block", &self.proposers, 0),
+        let attestations_due_ms = chain.slot_ms / 3;
+        let (name, offset_ms) = match kind {
+            Kind::Attestation => ("attestation", attestations_due_ms),
+            Kind::Block => ("block", 0),
         };
+        let duties = self.duties.of_kind(kind);
         let arrivals = arrivals_ms(exchanges, kind);
         let mut times = Vec::new();
         let mut own_times = Vec::new();
@@ -218,12 +217,15 @@ impl Period {
                 stages.extend(events.stages_ms(kind, slot, start_ms));
             }
         }
-        let missed = duties.iter().filter(|duty| !arrivals.contains_key(duty)).count();
-        column.add_condition(&format!("{name}: slots measured"), Some(times.len() as f64));
-        column.add_condition(&format!("{name}: duties missed"), Some(missed as f64));
-        if missed > 0 {
-            column.warnings.push(format!("{missed} of {} {name}s were missed.", duties.len()));
+        if kind == Kind::Block {
+            // A public network would probably replace such a block, even if this chain keeps it.
+            let late = times_in_slot.iter().filter(|ms| **ms > attestations_due_ms as f64).count();
+            column.add_condition(
+                "block: not published when attestations were due",
+                Some(late as f64),
+            );
         }
+        column.add_condition(&format!("{name}: slots measured"), Some(times.len() as f64));
         column.add_times(name, &times, limit_ms);
         column.add_times(&format!("{name} without the beacon node's time"), &own_times, limit_ms);
         if kind == Kind::Attestation && self.line_up.protocol() == Protocol::Ssv {
@@ -237,20 +239,4 @@ impl Period {
             column.add(&format!("{name}: stage {stage}, ms"), percentile(&times, 50));
         }
     }
-}
-
-/// Slots and validators of our attestations and of our blocks in an epoch.
-fn duties(epoch: u64, validators: usize) -> [Vec<(u64, u64)>; 2] {
-    let ours = FILLERS as u64..(FILLERS + validators) as u64;
-    let indexes: Value = ours.clone().map(|index| index.to_string()).collect();
-    let attesters =
-        request(BEACON_PORT, &format!("/eth/v1/validator/duties/attester/{epoch}"), Some(&indexes));
-    let proposers = get(&format!("/eth/v1/validator/duties/proposer/{epoch}"));
-    let read = |duties: &Value| {
-        let all = items(duties)
-            .iter()
-            .map(|duty| (number(&duty["slot"]), number(&duty["validator_index"])));
-        all.filter(|(_, validator)| ours.contains(validator)).collect()
-    };
-    [read(&attesters.expect("Prysm responds")["data"]), read(&proposers.expect("Prysm responds"))]
 }

@@ -5,6 +5,7 @@ use super::line_up::{LineUp, Protocol};
 use super::table::{Column, table};
 
 pub(super) const LEGEND: &str = "\
+A duty is missed if the chain lacks it.
 Times count from due until the first beacon node receives the signed duty.
 If a committee asks for the data before it is due, its time counts from there. With two programs, the later one counts.
 The beacon node's time is its response to the leader's request for the data.
@@ -18,11 +19,20 @@ pub(super) type Run = Vec<(LineUp, Vec<Column>)>;
 /// compared. All runs must have the same line-ups.
 pub(super) fn print_tables(condition: &Condition, runs: &[Run]) {
     let Condition {
-        delay_ms, loss_percent, validators, sync_committee, slots, slot_seconds, ..
+        delay_ms,
+        loss_percent,
+        block_kb,
+        validators,
+        sync_committee,
+        slots,
+        slot_seconds,
+        ..
     } = condition;
     println!(
-        "\n{delay_ms} ms one way, {loss_percent} % packet loss. Validators: {validators}, in the sync committee: \
-         {sync_committee}{}. Each column has {slots} slots of {slot_seconds} s. The limit is {} ms.",
+        "\n{delay_ms} ms one way, {loss_percent} % packet loss, {}, {block_kb} kB of transactions in a \
+         block. Validators: {validators}, in the sync committee: {sync_committee}{}. Each column has \
+         {slots} slots of {slot_seconds} s. The limit is {} ms.",
+        condition.upload(),
         if condition.proposals { "" } else { ", without proposals" },
         4 * delay_ms
     );

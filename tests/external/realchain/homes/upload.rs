@@ -14,10 +14,11 @@ use hearth_tests::proxy::Proxy;
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, create_cluster, events, hearth, new_chain, pubkeys,
 };
-use hearth_types::{BlockSizes, Slot};
+use hearth_types::{BlockSizes, Slot, ValidatorIndex};
 
 use super::line_up::Protocol;
 use super::network::{Homes, PEERS, address, beacon_address};
+use super::usage::Usage;
 use crate::realchain::life::OPERATORS;
 
 const DELAY_MS: u64 = 25;
@@ -66,19 +67,30 @@ async fn measure(protocol: Protocol) {
     }
 
     println!(
-        "\n| Online | Upload, Mbit/s | Blocks | Payloads | Most sent, kB | Built to published, ms |"
+        "\n| Online | Upload, Mbit/s | Blocks | Payloads | Most sent, kB | Built to published, ms | \
+         Attestations | Most CPU time per slot, ms | Most memory, MiB |"
     );
-    println!("| ---: | ---: | ---: | ---: | ---: | --- |");
+    println!("| ---: | ---: | ---: | ---: | ---: | --- | ---: | ---: | ---: |");
     for online in [OPERATORS, OPERATORS - 1] {
         nodes.iter_mut().skip(online).for_each(Running::kill);
         for mbit in UPLOADS_MBIT {
             homes.limit_upload(mbit);
             // Each operator is the first leader of one of these slots.
             let mut proposals = Vec::new();
+            let usage = || nodes[..online].iter().map(|node| Usage::measure(node.process()));
+            let before = Vec::from_iter(usage());
             for _ in 0..OPERATORS {
                 proposals.push(watch_next_slot(&chain, &homes).await);
             }
-            println!("| {online} | {mbit} | {} |", summarize(&proposals, &nodes));
+            let used = Vec::from_iter(usage().zip(before).map(|(now, before)| now.since(before)));
+            // The last attestation needs another block.
+            watch_next_slot(&chain, &homes).await;
+            println!(
+                "| {online} | {mbit} | {} | {} | {} |",
+                summarize(&proposals, &nodes),
+                count_attestations(&proposals, &chain),
+                summarize_usage(&used, proposals.len())
+            );
         }
     }
 }
@@ -169,7 +181,26 @@ async fn watch_next_slot(chain: &SharedChain, homes: &Homes) -> Proposal {
     Proposal { slot, published_ms, has_payload, most_bytes }
 }
 
-/// The cells of a row, from the number of blocks on.
+/// How many of the attestations that were due in these slots reached a block.
+fn count_attestations(proposals: &[Proposal], chain: &SharedChain) -> String {
+    let chain = chain.lock();
+    let validator = ValidatorIndex::new(0);
+    let results = Vec::from_iter(proposals.iter().filter_map(|&Proposal { slot, .. }| {
+        let epoch = chain.spec().epoch_of(slot);
+        let is_due = chain.duty(validator, epoch)?.slot == slot;
+        is_due.then(|| chain.has_attested(validator, epoch))
+    }));
+    format!("{} of {}", results.iter().filter(|is_included| **is_included).count(), results.len())
+}
+
+/// The cells with the CPU time and the memory of the nodes that use the most.
+fn summarize_usage(nodes: &[Usage], slots: usize) -> String {
+    let most = |figure: fn(&Usage) -> u64| nodes.iter().map(figure).max().unwrap_or_default();
+    let cpu_ms = most(|usage| usage.processor_ms) / slots as u64;
+    format!("{cpu_ms} | {}", most(|usage| usage.resident_kib) / 1_024)
+}
+
+/// The cells about the proposals.
 fn summarize(proposals: &[Proposal], nodes: &[Running]) -> String {
     // Attestations are due a quarter of the way into the slot.
     let is_on_time =
