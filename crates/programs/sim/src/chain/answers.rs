@@ -97,6 +97,9 @@ impl Chain {
                 let outcome = outcome.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
+            BeaconRequest::SyncDuties { epoch, .. } if !self.has_sync_duties(epoch) => {
+                BeaconResponse::SyncDuties { epoch, duties: Ok(Vec::new()) }
+            }
             BeaconRequest::SyncDuties { epoch, validators } => {
                 BeaconResponse::SyncDuties { epoch, duties: Ok(self.sync_duties(&validators)) }
             }

@@ -28,6 +28,9 @@ const SMALL_COMMITTEE: usize = 16;
 /// The length that larger committees report. It's that of a public chain, so one in 32 members is
 /// an aggregator.
 const PUBLIC_COMMITTEE: u64 = 512;
+/// With mainnet's committees, one in this many epochs has sync committee duties. They're most of
+/// the work of a long simulation.
+const SYNC_EPOCHS_ONE_IN: u64 = 4;
 
 /// Epochs between an exit and the first one without duties, if no other validator exits. Source:
 /// consensus-specs, `MAX_SEED_LOOKAHEAD`.
@@ -43,6 +46,8 @@ const ENVELOPE: &str = "payload envelope";
 pub(super) struct Service {
     /// Whether the chain assigns all duties.
     enabled: bool,
+    /// Whether committees have mainnet's sizes, so that few of their members aggregate.
+    has_mainnet_committees: bool,
     /// The chain's validators propose in every slot that is a multiple of this. Others propose in
     /// the rest.
     proposes_every: Option<u64>,
@@ -106,6 +111,21 @@ impl Chain {
         self.with_room_for_attestations()
     }
 
+    /// Assigns all duties with mainnet's preset, and the block of every slot that is a multiple of
+    /// `slots`. The first validator has one place in the sync committee, in the epochs that
+    /// [`Self::has_sync_duties`] names.
+    ///
+    /// Only the holder of a key knows when it aggregates, so [`Self::served`] never shows a missed
+    /// aggregate or contribution.
+    #[must_use]
+    pub const fn with_mainnet_committees(mut self, slots: u64) -> Self {
+        self.service.enabled = true;
+        self.service.has_mainnet_committees = true;
+        self.service.proposes_every = Some(slots);
+        self.spec.preset = Preset::MAINNET;
+        self
+    }
+
     /// Adds a builder that pays more than any other block, and sends the fees to this account. It
     /// stops at Gloas.
     #[must_use]
@@ -130,7 +150,7 @@ impl Chain {
     pub(super) const fn committee_length(&self, members: usize) -> u64 {
         match members {
             _ if !self.service.enabled => FEW_AGGREGATORS,
-            0..=SMALL_COMMITTEE => members as u64,
+            0..=SMALL_COMMITTEE if !self.service.has_mainnet_committees => members as u64,
             _ => PUBLIC_COMMITTEE,
         }
     }
@@ -140,7 +160,8 @@ impl Chain {
     /// only owes the one that its cluster selected.
     pub fn served(&self, slot: Slot, one_each: bool) -> [(&'static str, DutyCounts); 7] {
         let validators: Vec<ValidatorIndex> = self.validators().collect();
-        let members = self.sync_duties(&validators);
+        let has_sync_duties = self.has_sync_duties(self.spec.epoch_of(slot.next()));
+        let members = if has_sync_duties { self.sync_duties(&validators) } else { Vec::new() };
         let attesters = if self.service.enabled { self.committee(slot).len() } else { 0 };
         let within = (slot, ValidatorIndex::new(0))..(slot.next(), ValidatorIndex::new(0));
         let from = |slot| (slot, ValidatorIndex::new(0), 0);
@@ -148,7 +169,8 @@ impl Chain {
         let aggregates = self.service.aggregates.range(within).count();
         // In a long committee, only the members know whether they're aggregators, so the aggregates
         // that arrived count as the ones that were due.
-        let aggregators = if attesters > SMALL_COMMITTEE { aggregates } else { attesters };
+        let is_long = attesters > SMALL_COMMITTEE || self.service.has_mainnet_committees;
+        let aggregators = if is_long { aggregates } else { attesters };
 
         let contributions = self.service.contributions.range(from(slot)..from(slot.next()));
         let contributed = if one_each {
@@ -157,6 +179,11 @@ impl Chain {
             contributions.count()
         };
         let subcommittees = if one_each { 1 } else { 2 };
+        let contributors = if self.service.has_mainnet_committees {
+            contributed
+        } else {
+            subcommittees * members.len()
+        };
 
         let proposes = self.proposer(slot).is_some();
         let proposes_on_gloas = proposes && self.spec.is_gloas(slot);
@@ -165,10 +192,7 @@ impl Chain {
             (BLOCK, DutyCounts::single(proposes, self.has_proposal(slot))),
             ("aggregate", DutyCounts { due: aggregators, done: aggregates }),
             ("sync vote", DutyCounts { due: members.len(), done: self.sync_votes(slot).len() }),
-            (
-                "sync contribution",
-                DutyCounts { due: subcommittees * members.len(), done: contributed },
-            ),
+            ("sync contribution", DutyCounts { due: contributors, done: contributed }),
             (PREFERENCES, DutyCounts::single(proposes_on_gloas, self.preferences(slot).is_some())),
             (ENVELOPE, DutyCounts::single(proposes_on_gloas, self.paid_in(slot).is_some())),
             ("payload attestation", self.payload_attestation_counts(slot)),
@@ -432,17 +456,24 @@ impl Chain {
 
     // The sync committee.
 
+    /// Whether the members have duties in an epoch. Those begin in the slot before it.
+    pub const fn has_sync_duties(&self, epoch: Epoch) -> bool {
+        !self.service.has_mainnet_committees || epoch.get().is_multiple_of(SYNC_EPOCHS_ONE_IN)
+    }
+
     /// The sync committee duties of these validators. Each member has one place in the first
-    /// subcommittee, and one in the second.
+    /// subcommittee, and one in the second unless the committees have mainnet's sizes.
     pub fn sync_duties(&self, asked: &[ValidatorIndex]) -> Vec<SyncDuty> {
         let second = self.spec.preset.sync_subcommittee_size();
         let duty = |validator: &ValidatorIndex| {
-            let has_seats = self.service.enabled && validator.get() < second;
-            if !has_seats {
-                return None;
-            }
+            let places = match validator.get() {
+                _ if !self.service.enabled => return None,
+                0 if self.service.has_mainnet_committees => vec![0],
+                _ if self.service.has_mainnet_committees => return None,
+                first if first < second => vec![first, first + second],
+                _ => return None,
+            };
             let pubkey = self.pubkey_of(*validator)?;
-            let places = vec![validator.get(), validator.get() + second];
             Some(SyncDuty { pubkey, validator_index: *validator, places })
         };
         asked.iter().filter_map(duty).collect()
