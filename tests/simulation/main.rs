@@ -13,6 +13,7 @@ mod false_proposals;
 mod full_blocks;
 mod heze;
 mod hiccups;
+mod home_day;
 mod lost_history;
 mod real_clients;
 mod retries;

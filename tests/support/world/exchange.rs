@@ -63,9 +63,21 @@ impl Hiccups {
             deadline: request.until,
             rng,
             nodes,
+            response_ms: 0,
             outcome: Outcome::Open(None),
         }
     }
+}
+
+/// How an operator's only beacon node treats a request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Service {
+    /// How long the request waits before its first attempt.
+    pub(crate) queued_ms: u64,
+    /// How many attempts fail.
+    pub(crate) hiccups: usize,
+    /// How long the response to the successful attempt takes.
+    pub(crate) response_ms: u64,
 }
 
 /// The state of an operator's beacon nodes at one moment. Both have the same view and the same
@@ -94,6 +106,8 @@ pub struct Exchange {
     deadline: UnixMillis,
     rng: ChaCha8Rng,
     nodes: [Attempts; 2],
+    /// The response time in addition to that of the [`Condition`].
+    response_ms: u64,
     outcome: Outcome,
 }
 
@@ -116,6 +130,29 @@ enum Outcome {
 }
 
 impl Exchange {
+    /// Begins a request of an operator that has no second beacon node.
+    pub(crate) fn with_one_node(
+        spec: &ChainSpec,
+        request: RequestWithDeadline,
+        now: UnixMillis,
+        service: Service,
+        rng: ChaCha8Rng,
+    ) -> Self {
+        let backoff = duty_backoff(spec);
+        let next = Some(now.saturating_add(service.queued_ms));
+        Self {
+            query: request.query,
+            deadline: request.until,
+            rng,
+            nodes: [
+                Attempts { hiccups_left: service.hiccups, backoff, next },
+                Attempts { hiccups_left: 0, backoff, next: None },
+            ],
+            response_ms: service.response_ms,
+            outcome: Outcome::Open(None),
+        }
+    }
+
     /// The request.
     pub const fn query(&self) -> &BeaconRequest {
         &self.query
@@ -163,7 +200,8 @@ impl Exchange {
                 Ok(response) => match failure_of(&response) {
                     Some(refusal) if !is_exit(&self.query) => refusal.clone(),
                     _ => {
-                        let at = now.saturating_add(condition.delay_ms.unwrap_or(0));
+                        let delay_ms = condition.delay_ms.unwrap_or(0) + self.response_ms;
+                        let at = now.saturating_add(delay_ms);
                         if matches!(self.outcome, Outcome::Open(_)) && at <= self.deadline {
                             self.outcome = Outcome::Arriving(at, response);
                         }

@@ -5,7 +5,7 @@
 //! the rules about planned downtime. The simulated chain in `hearth-sim` judges both.
 //!
 //! The tests of `hearth-ssv-duties` also use [`bad_day`], [`block_source`], [`clients`],
-//! [`exchange`], [`judge`], [`signed_once`] and [`status`] for an SSV committee.
+//! [`exchange`], [`home_day`], [`judge`], [`signed_once`] and [`status`] for an SSV committee.
 //!
 //! Invariant: nothing here uses a real clock, socket or random source.
 
@@ -13,6 +13,7 @@ pub mod bad_day;
 pub mod block_source;
 pub mod clients;
 pub mod exchange;
+pub mod home_day;
 pub mod judge;
 pub mod responses;
 pub mod restarts;

@@ -9,6 +9,7 @@ mod beacon_node;
 mod clock;
 mod drills;
 mod faults;
+mod home_day;
 mod lies;
 mod making;
 mod member;
@@ -28,7 +29,7 @@ use clock::Clock;
 use drills::Drills;
 use faults::Faults;
 pub use faults::{Behaviour, Disturbance};
-use hearth_crypto::SlotOutcome;
+use hearth_crypto::{SecretKey, SlotOutcome};
 use hearth_duties::DutyEvent;
 use hearth_obol::wire::DutyGater;
 use hearth_obol_duties::{Alarm, Combination, Input, Output, SignReply};
@@ -50,6 +51,7 @@ use tally::Tally;
 
 use crate::clients::{Clients, Route};
 use crate::exchange::Hiccups;
+use crate::home_day::Homes;
 
 /// Slot length of mainnet.
 const SLOT_MS: u64 = 12_000;
@@ -137,6 +139,18 @@ enum Frame {
     HistoryReply(Option<Vec<u8>>),
 }
 
+impl Frame {
+    const fn size(&self) -> usize {
+        match self {
+            Self::Consensus(bytes)
+            | Self::Partials(bytes)
+            | Self::HistoryQuery(bytes)
+            | Self::HistoryReply(Some(bytes)) => bytes.len(),
+            Self::Connected | Self::HistoryReply(None) => 0,
+        }
+    }
+}
+
 /// Data that an operator loses.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Loss {
@@ -178,6 +192,10 @@ pub struct World {
     traffic: Traffic,
     /// Each program's connection. Empty if the upload isn't limited.
     uplinks: Vec<Uplink>,
+    /// If set, these replace the network with its faults and uplinks, and the hiccups.
+    homes: Option<Homes>,
+    /// The validators' full keys, by index.
+    secrets: Vec<SecretKey>,
 }
 
 /// Messages between all operators, without the overhead of the network. That is some 60 bytes per
@@ -584,9 +602,7 @@ impl World {
             .filter(|program| self.members.get(*program).is_some_and(|member| member.me() == to))
             .collect();
         for program in programs {
-            let after_ms = after_ms + self.upload_ms(from, program, frame);
-            let route = (number_of(from), number_of(program));
-            for delay in self.faults.travel(self.now, route, GOOD_NETWORK_MS, &mut self.rng) {
+            for delay in self.travel(from, program, frame) {
                 let at = self.now.saturating_add(delay + after_ms);
                 self.schedule(
                     at,
@@ -595,6 +611,22 @@ impl World {
                 );
             }
         }
+    }
+
+    /// Sends a frame, and returns the delay of each copy that arrives.
+    fn travel(&mut self, from: ProgramIndex, to: ProgramIndex, frame: &Frame) -> Vec<u64> {
+        if let Some(homes) = &mut self.homes {
+            if !self.members.get(to).is_some_and(Member::is_running) {
+                return Vec::new();
+            }
+            let arrival = homes.send(self.now, from, to, frame.size());
+            return Vec::from_iter(arrival.map(|at| at.millis_since(self.now)));
+        }
+
+        let upload_ms = self.upload_ms(from, to, frame);
+        let route = (number_of(from), number_of(to));
+        let delays = self.faults.travel(self.now, route, GOOD_NETWORK_MS, &mut self.rng);
+        delays.into_iter().map(|delay| delay + upload_ms).collect()
     }
 
     /// Queues a frame on the sender's connection, and returns how long it takes until it has left.

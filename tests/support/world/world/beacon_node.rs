@@ -36,8 +36,13 @@ impl World {
         instance: u32,
         request: RequestWithDeadline,
     ) {
-        let exchange = self.hiccups.begin(self.chain.spec(), request, self.now);
-        let latency_ms = self.rng.random_range(BEACON_NODE_MS);
+        let spec = self.chain.spec();
+        let (exchange, latency_ms) = match &mut self.homes {
+            Some(homes) => (homes.begin_request(spec, request, self.now), 0),
+            None => {
+                (self.hiccups.begin(spec, request, self.now), self.rng.random_range(BEACON_NODE_MS))
+            }
+        };
         self.step_request(program, Box::new(OpenRequest { instance, exchange, latency_ms }));
     }
 

@@ -48,6 +48,8 @@ pub struct Builder {
     reports_heads: bool,
     protocol: ObolProtocol,
     pub(super) mismatch_policy: LeaderMismatchPolicy,
+    /// Gives the chain duties that the other options don't cover.
+    pub(super) assign_duties: fn(Chain) -> Chain,
 }
 
 impl Builder {
@@ -235,6 +237,7 @@ impl World {
             reports_heads: false,
             protocol,
             mismatch_policy: LeaderMismatchPolicy::default(),
+            assign_duties: |chain| chain,
         }
     }
 
@@ -245,7 +248,7 @@ impl World {
         let mut validators = BTreeMap::new();
         let mut shares: Vec<Vec<(ValidatorPubkey, SecretKey)>> =
             (0..plan.operators).map(|_| Vec::new()).collect();
-        let mut groups = Vec::new();
+        let mut secrets = Vec::new();
         for _ in 0..plan.validators {
             let secret = SecretKey::generate(&mut rng);
             let dealt = threshold::split(&secret, threshold, plan.operators, &mut rng);
@@ -255,16 +258,17 @@ impl World {
             let mut validator = ClusterValidator::new(group, keys);
             validator.fee_recipient = Some(FEE_RECIPIENT);
             validators.insert(pubkey, validator);
-            groups.push(group);
+            secrets.push(secret);
             for (of, share) in shares.iter_mut().zip(dealt) {
                 of.push((pubkey, share));
             }
         }
+        let groups = secrets.iter().map(SecretKey::public_key).collect();
         let chain = Chain::new(spec, groups).with_block_sizes(plan.block_sizes);
         let chain = match plan.blocks {
             _ if plan.all_duties => chain.with_all_duties(),
             Some(slots) => chain.with_blocks_every(slots),
-            None => chain,
+            None => (plan.assign_duties)(chain),
         };
         let chain = if plan.outdates_draft { chain.with_outdated_draft() } else { chain };
         let spec = chain.spec().clone();
@@ -329,6 +333,8 @@ impl World {
                 Some(rate) => vec![Uplink::new(rate); members.len()],
                 None => Vec::new(),
             },
+            homes: None,
+            secrets,
             members,
         };
         for (program, at) in starts.into_iter().enumerate() {

@@ -1,5 +1,6 @@
 //! A committee on the bad days of Ethereum. `hearth_world::bad_day` draws and judges them.
 
+mod home_day;
 mod runner;
 
 use hearth_duties::DutyEvent;

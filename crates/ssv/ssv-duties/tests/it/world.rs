@@ -26,6 +26,7 @@ use hearth_types::{
 use hearth_world::block_source::read_votes;
 use hearth_world::clients::{Clients, Route, RouteFault};
 use hearth_world::exchange::{Condition, Exchange, Hiccups, beacon_nodes};
+use hearth_world::home_day::Homes;
 use hearth_world::judge::{Judge, Signed};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -100,6 +101,8 @@ pub(crate) struct World {
     pub(crate) chain: Chain,
     pub(crate) rng: ChaCha8Rng,
     pub(crate) hiccups: Hiccups,
+    /// If set, these replace the network and the hiccups.
+    pub(crate) homes: Option<Homes>,
     pub(crate) seats: Seats,
     pub(crate) programs: Vec<Program>,
     /// Longest way of a message, in milliseconds.
@@ -132,8 +135,10 @@ pub(crate) struct World {
     now: UnixMillis,
     /// Receiver and content of all that is on its way, by the time of arrival.
     travelling: BTreeMap<(UnixMillis, u64), (usize, Arrival)>,
-    /// How many steps of requests have been scheduled.
-    request_steps: u64,
+    /// How many steps of requests and relayed messages have been scheduled.
+    scheduled: u64,
+    /// The receiver and entry of each [`Arrival::Relayed`] so far. Gossip drops later copies.
+    received: BTreeSet<(usize, usize)>,
 }
 
 enum Arrival {
@@ -141,6 +146,14 @@ enum Arrival {
         from: usize,
         subnet: u8,
         bytes: Vec<u8>,
+    },
+    /// A message between [`World::homes`], from its author or from a peer that forwards it.
+    Relayed {
+        sender: usize,
+        author: usize,
+        subnet: u8,
+        /// Its position in [`World::log`].
+        entry: usize,
     },
     /// Blocks from a slow beacon node.
     Answer(Box<News>),
@@ -185,6 +198,7 @@ impl World {
             chain,
             rng,
             hiccups: Hiccups::seeded(seed),
+            homes: None,
             seed,
             contract: Contract::new(secrets, operators),
             judge: Judge::default(),
@@ -202,7 +216,8 @@ impl World {
             copies: BTreeSet::new(),
             log: Vec::new(),
             travelling: BTreeMap::new(),
-            request_steps: 0,
+            scheduled: 0,
+            received: BTreeSet::new(),
         }
     }
 
@@ -443,6 +458,12 @@ impl World {
     fn deliver(&mut self) {
         match self.travelling.pop_first().unwrap().1 {
             (to, Arrival::Gossip { from, subnet, bytes }) => self.receive(from, to, subnet, &bytes),
+            (to, Arrival::Relayed { sender, author, subnet, entry }) => {
+                if self.received.insert((to, entry)) {
+                    self.relay(to, &[sender, author], author, subnet, entry);
+                    self.receive(author, to, subnet, &self.log[entry].as_ssz_bytes());
+                }
+            }
             (to, Arrival::Answer(news)) => self.tell(to, *news),
             (to, Arrival::Request(requester, exchange)) => {
                 self.step_request(to, requester, exchange)
@@ -485,6 +506,11 @@ impl World {
     }
 
     fn publish(&mut self, from: usize, subnet: u8, mut message: SignedSsvMessage) {
+        if self.homes.is_some() {
+            self.log.push(message);
+            return self.relay(from, &[], from, subnet, self.log.len() - 1);
+        }
+
         if self.programs[from].forges {
             spoil_partials(self, from, &mut message);
         }
@@ -525,6 +551,24 @@ impl World {
             self.publish(from, subnet, copy);
         }
         self.log.push(message);
+    }
+
+    /// Sends a logged message to the other homes that are running, except for those that are known
+    /// to have it.
+    fn relay(&mut self, sender: usize, having: &[usize], author: usize, subnet: u8, entry: usize) {
+        let Some(homes) = &mut self.homes else { return };
+        let bytes = self.log[entry].ssz_bytes_len();
+        for (to, program) in self.programs.iter().enumerate() {
+            if to == sender || having.contains(&to) || program.operator.is_none() {
+                continue;
+            }
+            let Some(at) = homes.send(self.now, sender, to, bytes) else { continue };
+
+            // Counting keeps the order of messages that arrive in the same millisecond.
+            self.scheduled += 1;
+            let arrival = Arrival::Relayed { sender, author, subnet, entry };
+            self.travelling.insert((at, self.scheduled), (to, arrival));
+        }
     }
 
     /// Queues a message on the sender's connection, and returns when it has left. Returns `None` if
@@ -594,8 +638,11 @@ impl World {
             }
             _ => {}
         }
-        let exchange = Box::new(self.hiccups.begin(&self.spec, request, self.now));
-        self.attempt(number, requester, exchange)
+        let exchange = match &mut self.homes {
+            Some(homes) => homes.begin_request(&self.spec, request, self.now),
+            None => self.hiccups.begin(&self.spec, request, self.now),
+        };
+        self.attempt(number, requester, Box::new(exchange))
     }
 
     fn step_request(&mut self, number: usize, requester: Requester, exchange: Box<Exchange>) {
@@ -638,9 +685,9 @@ impl World {
 
         if let Some(at) = exchange.next_step() {
             // Counting leaves the network's random stream as it is.
-            self.request_steps += 1;
+            self.scheduled += 1;
             let step = Arrival::Request(requester, exchange);
-            self.travelling.insert((at, self.request_steps), (number, step));
+            self.travelling.insert((at, self.scheduled), (number, step));
         }
         if let Some(BeaconResponse::AttestationData { data: Ok(_), .. }) = response {
             self.programs[number].attestation_data_at = self.now;

@@ -1,0 +1,22 @@
+//! A cluster's bad day at home. See [`hearth_world::home_day`].
+
+use hearth_types::DutyKind;
+use hearth_world::home_day::play;
+use hearth_world::world::World;
+
+use crate::{assert_safe, seeds};
+
+#[test]
+#[ignore = "takes minutes: tests/README.md has the command"]
+fn cluster_survives_a_bad_day_at_home() {
+    for seed in seeds(1) {
+        let mut world = World::at_home(seed);
+        let report = play(&mut world);
+        println!("{report}");
+
+        report.assert_safe_and_recovered();
+        assert_safe(&world);
+        assert_eq!(report.lost(DutyKind::Proposer), 0);
+        assert!(report.lost(DutyKind::Attester) * 1_000 <= report.due(DutyKind::Attester));
+    }
+}
