@@ -17,6 +17,7 @@ fn cluster_survives_a_bad_day_at_home() {
         report.assert_safe_and_recovered();
         assert_safe(&world);
         assert_eq!(report.lost(DutyKind::Proposer), 0);
+        assert_eq!(report.lost(DutyKind::Payload), 0);
         assert!(report.lost(DutyKind::Attester) * 1_000 <= report.due(DutyKind::Attester));
     }
 }

@@ -23,7 +23,10 @@ fn committee_survives_a_bad_day_at_home() {
         println!("{report}");
 
         report.assert_safe_and_recovered();
-        assert_eq!(report.lost(DutyKind::Proposer), 0);
+        // If a leader is online but has no block, the others wait for its whole round. The next
+        // leader's block can then be late, although its payload is still on time.
+        assert!(report.lost(DutyKind::Proposer) <= 1);
+        assert_eq!(report.lost(DutyKind::Payload), 0);
         assert!(report.lost(DutyKind::Attester) * 1_000 <= report.due(DutyKind::Attester));
     }
 }
