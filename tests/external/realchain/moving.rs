@@ -292,7 +292,7 @@ async fn consolidate(life: &mut Life, owner: &mut Owner) {
         &["fill", "Validator index", &MOVED_VALIDATOR.to_string()],
         &["press", "Next"],
     ]);
-    owner.does(&[&["press", "Move into the cluster"], &["press", "Move into the cluster…"]]);
+    owner.does(&[&["press", "Consolidate into"], &["press", "Move into the cluster…"]]);
     owner.does(&[&["select", "Target validator"], &["press", "Next"]]);
     owner.sends("move permanently");
     life.expect("the chain moves the second validator", life.chain.slot() + 8, async |_| {
