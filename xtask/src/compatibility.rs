@@ -195,7 +195,9 @@ fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
     };
     let sits_out = |stop: &Stop| {
         let last = stop.until + group.sit_out_slots;
-        stop.operator == operator && line.contains(&format!("not signed duty={last}/attester"))
+        // The wait holds back everything slashable, so it includes a block before that attestation.
+        let is_held_back = |kind: &&str| line.contains(&format!("not signed duty={last}/{kind}"));
+        stop.operator == operator && ["attester", "proposer"].iter().any(is_held_back)
     };
     // A waiting operator reads a block as its slot begins. The simulated chain then serves a block
     // of its own, with the same root as the proposed one.
@@ -270,7 +272,10 @@ mod tests {
     fn restarted_ssv_operator_may_sit_out_one_attestation_of_each_validator() {
         for (operator, line, expected) in [
             (2, "WARN not signed duty=11/attester", true),
+            (2, "WARN not signed duty=11/proposer", true),
+            (2, "WARN not signed duty=11/sync_message", false),
             (2, "WARN not signed duty=12/attester", false),
+            (2, "WARN not signed duty=12/proposer", false),
             (2, "WARN duty missed duty=11/attester", false),
             (1, "WARN not signed duty=11/attester", false),
         ] {
