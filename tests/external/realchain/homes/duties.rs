@@ -117,7 +117,10 @@ impl Duties {
         column.add_condition("block: execution payload, p50, kB", percentile(&sizes_kb, 50));
         let unfilled = sizes_kb.iter().filter(|kb| **kb < wanted_kb as f64).count();
         if unfilled > 0 {
-            column.warnings.push(format!("{unfilled} blocks had less than {wanted_kb} kB."));
+            let all = sizes_kb.len();
+            column
+                .warnings
+                .push(format!("{unfilled} of {all} blocks had less than {wanted_kb} kB."));
         }
     }
 }
