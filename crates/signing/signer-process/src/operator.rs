@@ -281,7 +281,7 @@ const fn binding_for(validator: &ValidatorPubkey, share: &HeldShare) -> Binding 
 }
 
 /// Decrypts a key share. Returns `None` if that fails, or if it isn't the registered key. The box
-/// lets it move between threads without leaving copies.
+/// lets it move between threads without leaving copies on the heap.
 fn decrypt_registered_share(key: &OperatorPrivateKey, share: &HeldShare) -> Option<Box<SecretKey>> {
     let encrypted = EncryptedShare::new(share.encrypted.0.as_slice().try_into().ok()?);
     let secret = key.decrypt_share(&encrypted, &mut rand::rng())?;
