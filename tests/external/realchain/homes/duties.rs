@@ -36,7 +36,8 @@ impl Duties {
     pub(super) fn fetch(&mut self, epoch: u64, validators: usize) {
         let ours = FILLERS as u64..(FILLERS + validators) as u64;
         let own_duty = |listed: &Value| {
-            let (slot, validator) = (number(&listed["slot"]), number(&listed["validator_index"]));
+            let slot = number(&listed["slot"]);
+            let validator = number(&listed["validator_index"]);
             (self.slots.contains(&slot) && ours.contains(&validator)).then_some((slot, validator))
         };
 

@@ -13,7 +13,8 @@ const OFFERS_PERCENT: [u64; 2] = [45, 75];
 /// Runs `measure`, and meanwhile keeps `kb` of transactions ready for the next block.
 pub(super) fn while_filling_blocks<T>(chain: &Chain, kb: usize, measure: impl FnOnce() -> T) -> T {
     let first_slot = chain.slot() + 1;
-    let (genesis_ms, slot_ms) = (chain.genesis_ms, chain.slot_ms);
+    let genesis_ms = chain.genesis_ms;
+    let slot_ms = chain.slot_ms;
     let offers_ms = (first_slot..).flat_map(move |slot| {
         OFFERS_PERCENT.map(|percent| genesis_ms + slot * slot_ms + slot_ms * percent / 100)
     });
