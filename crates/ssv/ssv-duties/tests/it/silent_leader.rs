@@ -113,8 +113,8 @@ fn aggregates_leave_the_round_at_once_but_blocks_do_not() {
 }
 
 /// A committee whose beacon nodes need these times to build the block of slot 9.
-fn world_with_slow_blocks(building_ms: [u64; 4]) -> World {
-    let spec = chain_spec(ForkName::Gloas, 4);
+fn world_with_slow_blocks(fork: ForkName, building_ms: [u64; 4]) -> World {
+    let spec = chain_spec(fork, 4);
     let mut world = World::new(1, spec, 4, 4, |chain| chain.with_blocks_every(9));
     world.delay_ms = 10;
     world.hiccups.disable();
@@ -126,20 +126,32 @@ fn world_with_slow_blocks(building_ms: [u64; 4]) -> World {
 
 #[test]
 fn second_round_of_a_block_begins_in_time_however_long_the_own_block_took() {
-    let mut world = world_with_slow_blocks([1_200; 4]);
+    // Peers give the second round 1.5 seconds, which must last until attestations are due.
+    for (fork, second_round_ms) in [(ForkName::Fulu, 2_500), (ForkName::Gloas, 1_500)] {
+        let mut world = world_with_slow_blocks(fork, [1_200; 4]);
+        world.stop(1);
+
+        run_into(&mut world, 9, second_round_ms);
+        assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), None, "{fork:?}");
+        run_into(&mut world, 9, second_round_ms + STEP_MS);
+        assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), Some(2), "{fork:?}");
+        assert!(world.chain.has_proposal(Slot::new(9)), "{fork:?}");
+    }
+}
+
+#[test]
+fn second_leader_may_get_its_block_after_its_round_has_begun() {
+    let mut world = world_with_slow_blocks(ForkName::Gloas, [800, 800, 2_500, 800]);
     world.stop(1);
 
-    // Peers give the second round 1.5 seconds, which must last until attestations are due.
-    run_into(&mut world, 9, 1_500);
-    assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), None);
-    run_into(&mut world, 9, 1_500 + STEP_MS);
+    run_into(&mut world, 9, 2_500 + STEP_MS);
     assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), Some(2));
     assert!(world.chain.has_proposal(Slot::new(9)));
 }
 
 #[test]
 fn leader_that_is_online_keeps_the_whole_round_for_its_block() {
-    let mut world = world_with_slow_blocks([800, 2_000, 800, 800]);
+    let mut world = world_with_slow_blocks(ForkName::Gloas, [800, 2_000, 800, 800]);
     run_into(&mut world, 9, 2_000 + STEP_MS);
     assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), Some(1));
 }
