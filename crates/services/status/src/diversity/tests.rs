@@ -65,7 +65,7 @@ fn worst_failure_and_the_easiest_change_follow_from_the_clients() {
             &[LIGHTHOUSE, LIGHTHOUSE, NIMBUS, TEKU],
             Stops,
             vec!["Lighthouse"],
-            Some((vec![1], 1, "can survive any single failure")),
+            Some((vec![1], 1, "knows of no single failure that could stop your validators")),
         ),
         (
             "an operator with two beacon nodes",
@@ -97,7 +97,7 @@ fn worst_failure_and_the_easiest_change_follow_from_the_clients() {
             &[LIGHTHOUSE, LIGHTHOUSE, LIGHTHOUSE, NIMBUS, TEKU, LODESTAR, &["Prysm"]],
             Stops,
             vec!["Lighthouse"],
-            Some((vec![1], 1, "can survive any single failure")),
+            Some((vec![1], 1, "knows of no single failure that could stop your validators")),
         ),
     ] {
         let verdict = diversity(&cluster_of(on, operators));
