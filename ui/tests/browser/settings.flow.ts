@@ -20,6 +20,17 @@ describe("an operator in the settings", () => {
       await nodes.getByText("http://nas.local:5052").waitFor();
     }));
 
+  test("isn't told that a saved value is in use if the command line overrides it", () =>
+    within({ at: "/settings/privacy", scenario: "with-options" }, async (window) => {
+      for (const name of ["Hosts that this node contacts", "Obol's API"]) {
+        const card = window.page.getByRole("region", { name });
+        await card.getByText("Set on the command line").waitFor();
+        expect(await card.locator("summary").first().innerText()).not.toMatch(/ntp|Off/);
+        await window.unfold(name);
+        await card.getByText("the node isn't using the saved value").waitFor();
+      }
+    }));
+
   test("sets the address of another operator", () =>
     within({ at: "/addresses" }, async (window) => {
       const addresses = window.page.getByRole("main");

@@ -394,7 +394,8 @@ export const SCENARIOS = {
     [world.clusters, world.network] = [[], MAINNET];
   },
   "with-options": (world: World) => {
-    [world.commandLine, world.settings] = [["beacon_nodes"], { ...world.settings, beacon_nodes: [] }];
+    world.commandLine = ["beacon_nodes", "time_servers", "obol_api"];
+    world.settings = { ...world.settings, beacon_nodes: [] };
   },
   queued: (world: World) => {
     world.backedUp = false;

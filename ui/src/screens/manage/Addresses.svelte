@@ -4,7 +4,6 @@
   import type { ClusterView } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import Form from "../../components/Form.svelte";
   import TextField from "../../components/TextField.svelte";
   import { listIn } from "../../lib/input";
@@ -13,6 +12,7 @@
   import { SettingsModel } from "../../model/settings.svelte";
   import { operatorName } from "../../model/words";
   import Saved from "../node/Saved.svelte";
+  import SettingsCard from "../node/SettingsCard.svelte";
 
   /** The form for one cluster's network addresses: where this node listens, and where to reach each other operator. */
   let { cluster }: { cluster: ClusterView } = $props();
@@ -42,7 +42,7 @@
   }
 </script>
 
-<Card>
+<SettingsCard {settings} fields={["listen", "peers"]}>
   <Form>
     <p>{t("addresses.text")}</p>
     {#if saved !== null}
@@ -68,4 +68,4 @@
     {/if}
     <Saved {settings} />
   </Form>
-</Card>
+</SettingsCard>

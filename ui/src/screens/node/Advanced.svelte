@@ -7,6 +7,7 @@
   import { followSettings } from "../../model/settings.svelte";
   import Blocks from "./Blocks.svelte";
   import ListSetting from "./ListSetting.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /** The advanced node settings: block building, where the node's files are, and the metrics address. */
   const app = useApp();
@@ -31,7 +32,12 @@
     <p class="muted small">{t("advanced.logLevel")}</p>
   </div>
 </Card>
-<Card title={t("metrics.title")} value={settings.reply === null ? undefined : (metricsAddress ?? t("settings.off"))}>
+<SettingsCard
+  {settings}
+  fields={["metrics"]}
+  title={t("metrics.title")}
+  value={settings.reply === null ? undefined : (metricsAddress ?? t("settings.off"))}
+>
   <div class="stack gap-4">
     <p>{t("metrics.text")}</p>
     <p role="status">{metricsAddress === null ? t("metrics.none") : t("metrics.at", { at: metricsAddress })}</p>
@@ -44,4 +50,4 @@
       save={(addresses) => settings.change({ metrics: addresses.join(" ") })}
     />
   </div>
-</Card>
+</SettingsCard>

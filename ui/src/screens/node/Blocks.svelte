@@ -1,5 +1,4 @@
 <script lang="ts">
-  import Card from "../../components/Card.svelte";
   import Notice from "../../components/Notice.svelte";
   import Switch from "../../components/Switch.svelte";
   import { t } from "../../lib/messages";
@@ -8,6 +7,7 @@
   import { followSettings } from "../../model/settings.svelte";
   import ClusterBuilders from "./ClusterBuilders.svelte";
   import ListSetting from "./ListSetting.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /** The settings for block proposals: whether to use builders, which ones, and the gas limit. */
   const app = useApp();
@@ -20,7 +20,7 @@
 </script>
 
 {#if saved !== null}
-  <Card title={t("blocks.title")}>
+  <SettingsCard settings={builderSettings} fields={["builders", "builder_urls", "gas_limit"]} title={t("blocks.title")}>
     <div class="stack gap-4">
       <p>{t("blocks.text")}</p>
       <Switch
@@ -59,5 +59,5 @@
         save={(digits) => gasSettings.change({ gas_limit: digits.join("") })}
       />
     </div>
-  </Card>
+  </SettingsCard>
 {/if}

@@ -1,9 +1,9 @@
 <script lang="ts">
-  import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { followSettings, type SettingsModel } from "../../model/settings.svelte";
   import ListSetting from "./ListSetting.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /** The settings card for the execution client's URL. The node uses that client to read contracts, including SSV's. */
   let {
@@ -18,7 +18,7 @@
   const savedUrl = $derived(settings.reply?.settings.execution_client ?? null);
 </script>
 
-<Card title={t("executionClient.title")} value={savedUrl ?? undefined}>
+<SettingsCard {settings} fields={["execution_client"]} title={t("executionClient.title")} value={savedUrl ?? undefined}>
   <div class="stack">
     <p>{t("executionClient.text")}</p>
     {#if settings.reply !== null && savedUrl === null}<p>{t("executionClient.without")}</p>{/if}
@@ -31,4 +31,4 @@
       save={(addresses) => settings.change({ execution_client: addresses.join(" ") })}
     />
   </div>
-</Card>
+</SettingsCard>

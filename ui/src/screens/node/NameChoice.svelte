@@ -2,13 +2,13 @@
   import { MAX_NAME_BYTES } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import Form from "../../components/Form.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { keepDraft } from "../../model/draft.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import Saved from "./Saved.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /** The settings card for the name that other operators see. */
   const app = useApp();
@@ -35,7 +35,7 @@
   }
 </script>
 
-<Card title={t("nameChoice.title")} value={savedName}>
+<SettingsCard {settings} fields={["nickname"]} title={t("nameChoice.title")} value={savedName}>
   <Form>
     <p>{t("nameChoice.text")}</p>
     <label for={id}>{t("nameChoice.label")}</label>
@@ -60,7 +60,7 @@
     </div>
     <Saved {settings} />
   </Form>
-</Card>
+</SettingsCard>
 
 <style>
   label {

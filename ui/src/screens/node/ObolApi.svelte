@@ -1,12 +1,12 @@
 <script lang="ts">
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { followSettings } from "../../model/settings.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /**
    * The settings card for Obol's API, through which the node can exchange partial signatures with operators who run
@@ -18,7 +18,12 @@
 </script>
 
 {#if settings.reply !== null}
-  <Card title={t("obolApi.title")} value={url === "" ? t("settings.off") : t("settings.on")}>
+  <SettingsCard
+    {settings}
+    fields={["obol_api"]}
+    title={t("obolApi.title")}
+    value={url === "" ? t("settings.off") : t("settings.on")}
+  >
     <div class="stack">
       <p>{t("obolApi.text")}</p>
       <p>{t("obolApi.sent")}</p>
@@ -45,7 +50,7 @@
       {/if}
       <ErrorCard error={settings.error} />
     </div>
-  </Card>
+  </SettingsCard>
 {/if}
 
 <style>

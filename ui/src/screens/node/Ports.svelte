@@ -1,19 +1,18 @@
 <script lang="ts">
-  import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import ListSetting from "./ListSetting.svelte";
   import ObolRelays from "./ObolRelays.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /** The settings card for how other operators reach this node: its listen addresses and relays. */
   const settings = followSettings(useApp());
 </script>
 
-<Card title={t("ports.title")}>
+<SettingsCard {settings} fields={["listen", "relays"]} title={t("ports.title")}>
   <div class="stack">
     <p>{t("ports.text")}</p>
-    {#if settings.isGiven("listen") || settings.isGiven("relays")}<p><strong>{t("ports.given")}</strong></p>{/if}
     <ListSetting
       {settings}
       label={t("ports.listen")}
@@ -32,4 +31,4 @@
     />
     <ObolRelays {settings} />
   </div>
-</Card>
+</SettingsCard>

@@ -1,9 +1,9 @@
 <script lang="ts">
-  import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import ListSetting from "./ListSetting.svelte";
+  import SettingsCard from "./SettingsCard.svelte";
 
   /**
    * The settings card that lists the hosts which the node contacts by default. The user can change or remove the time
@@ -12,7 +12,12 @@
   const settings = followSettings(useApp());
 </script>
 
-<Card title={t("hosts.title")} value={settings.reply?.settings.time_servers.join(", ")}>
+<SettingsCard
+  {settings}
+  fields={["time_servers"]}
+  title={t("hosts.title")}
+  value={settings.reply?.settings.time_servers.join(", ")}
+>
   <div class="stack">
     <p>{t("hosts.text")}</p>
     <ListSetting
@@ -25,4 +30,4 @@
     />
     <p>{t("hosts.others")}</p>
   </div>
-</Card>
+</SettingsCard>
