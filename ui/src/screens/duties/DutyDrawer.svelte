@@ -57,7 +57,7 @@
       { term: t("drawer.slot"), gloss: t("gloss.slot"), value: grouped(duty.slot), mono: true },
       { term: t("drawer.due"), value: `${when(duty.due_ms, node.nowMs)} (${atExactClock(duty.due_ms)})` },
       {
-        term: t("drawer.validators"),
+        term: count("drawer.validators", duty.validators.length),
         value:
           duty.validators.length > 0
             ? duty.validators.map((one) => validators.nameOf(one)).join(", ")
