@@ -1,5 +1,7 @@
 //! Time of the selection proofs, which must not delay a block or a vote.
 
+use std::collections::BTreeSet;
+
 use hearth_duties::DutyEvent;
 use hearth_sim::chain::Chain;
 use hearth_ssv_duties::{MessageId, RunnerRole};
@@ -63,4 +65,11 @@ fn honest_operator_submits_every_aggregate_although_another_forges_its_proofs() 
         _ => 0,
     });
     assert_eq!(submitted.sum::<usize>(), 2);
+
+    // The failed batch mustn't put the blame on anyone else.
+    let blamed = world.programs[1].reports.iter().filter_map(|report| match report {
+        DutyEvent::Misbehaved { operator, .. } => Some(operator.position()),
+        _ => None,
+    });
+    assert_eq!(BTreeSet::from_iter(blamed), BTreeSet::from([0]));
 }
