@@ -22,7 +22,7 @@ export class SettingsModel {
   busy = $state(false);
   /** Whether the last change succeeded. */
   saved = $state(false);
-  readonly hasExecutionClient = $derived((this.reply?.settings.execution_client ?? null) !== null);
+  readonly hasExecutionClient = $derived(this.isSet("execution_client"));
 
   /** `cluster` is the id of the cluster whose settings to edit, or `null` for the node's own. */
   constructor(
@@ -36,11 +36,16 @@ export class SettingsModel {
     return given.includes(name);
   }
 
+  /** Whether an optional setting has a value, either saved or from the command line. */
+  isSet(name: "execution_client" | "obol_api"): boolean {
+    return (this.reply?.settings[name] ?? null) !== null || this.isGiven(name);
+  }
+
   /**
    * Returns the execution client to suggest along with a discovered beacon node, unless the user has already set one.
    */
   executionOffer(found: FoundBeacon): string | undefined {
-    if (this.reply === null || this.hasExecutionClient || this.isGiven("execution_client")) return undefined;
+    if (this.reply === null || this.hasExecutionClient) return undefined;
     return found.execution_client;
   }
 

@@ -27,8 +27,16 @@ describe("an operator in the settings", () => {
         await card.getByText("Set on the command line").waitFor();
         expect(await card.locator("summary").first().innerText()).not.toMatch(/ntp|Off/);
         await window.unfold(name);
-        await card.getByText("the node isn't using the saved value").waitFor();
+        await card.getByText("something other than the saved values").waitFor();
       }
+    }));
+
+  test("isn't asked for an execution client that the command line sets", () =>
+    within({ at: "/settings/node", scenario: "with-options" }, async (window) => {
+      const card = window.page.getByRole("region", { name: "Execution client" });
+      await card.getByText("Set on the command line").waitFor();
+      await window.unfold("Execution client");
+      expect(await card.innerText()).not.toContain("Without an execution client");
     }));
 
   test("sets the address of another operator", () =>

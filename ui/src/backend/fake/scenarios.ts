@@ -394,8 +394,8 @@ export const SCENARIOS = {
     [world.clusters, world.network] = [[], MAINNET];
   },
   "with-options": (world: World) => {
-    world.commandLine = ["beacon_nodes", "time_servers", "obol_api"];
-    world.settings = { ...world.settings, beacon_nodes: [] };
+    world.commandLine = ["beacon_nodes", "time_servers", "obol_api", "execution_client"];
+    world.settings = { ...world.settings, beacon_nodes: [], execution_client: null };
   },
   queued: (world: World) => {
     world.backedUp = false;

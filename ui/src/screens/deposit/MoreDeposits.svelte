@@ -22,7 +22,7 @@
 
   const app = useApp();
   const settings = followSettings(app);
-  const isObolApiEnabled = $derived((settings.reply?.settings.obol_api ?? "") !== "");
+  const isObolApiEnabled = $derived(settings.isSet("obol_api"));
   const signQuery = new Query(app.backend, "sign_deposits");
   const fetchQuery = new Query(app.backend, "fetch_deposits");
   let amountText = $state("");

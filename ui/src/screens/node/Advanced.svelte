@@ -40,7 +40,9 @@
 >
   <div class="stack gap-4">
     <p>{t("metrics.text")}</p>
-    <p role="status">{metricsAddress === null ? t("metrics.none") : t("metrics.at", { at: metricsAddress })}</p>
+    {#if !settings.isGiven("metrics")}
+      <p role="status">{metricsAddress === null ? t("metrics.none") : t("metrics.at", { at: metricsAddress })}</p>
+    {/if}
     <ListSetting
       {settings}
       label={t("metrics.address")}

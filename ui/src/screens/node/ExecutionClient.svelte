@@ -21,7 +21,7 @@
 <SettingsCard {settings} fields={["execution_client"]} title={t("executionClient.title")} value={savedUrl ?? undefined}>
   <div class="stack">
     <p>{t("executionClient.text")}</p>
-    {#if settings.reply !== null && savedUrl === null}<p>{t("executionClient.without")}</p>{/if}
+    {#if settings.reply !== null && !settings.hasExecutionClient}<p>{t("executionClient.without")}</p>{/if}
     <ListSetting
       {settings}
       label={t("executionClient.address")}

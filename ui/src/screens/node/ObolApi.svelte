@@ -27,7 +27,9 @@
     <div class="stack">
       <p>{t("obolApi.text")}</p>
       <p>{t("obolApi.sent")}</p>
-      <p role="status"><strong>{url === "" ? t("obolApi.off") : t("obolApi.on", { url })}</strong></p>
+      {#if !settings.isGiven("obol_api")}
+        <p role="status"><strong>{url === "" ? t("obolApi.off") : t("obolApi.on", { url })}</strong></p>
+      {/if}
       {#if url === ""}
         <Form>
           <TextField mono label={t("obolApi.address")} bind:value={typed} />

@@ -9,7 +9,7 @@
 
   /**
    * A card that shows saved settings. If the command line overrides one of them, the card says so, because the node
-   * then isn't using the saved value.
+   * then uses a different value.
    */
   let {
     settings,
