@@ -7,7 +7,6 @@
 // the answer as one line {"result":…} or {"error":{"code":…}}. Its last line is {"page":"the page's status"}.
 // With --switches, it accepts a request to switch the chain.
 import { createInterface } from "node:readline";
-import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 
 import { chromium } from "playwright-core";
@@ -121,4 +120,4 @@ async function main() {
   }
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) await main();
+if (import.meta.main) await main();
