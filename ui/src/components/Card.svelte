@@ -37,7 +37,7 @@
 {#if list !== undefined && title !== undefined}
   <Fold {title} {value} {opens} {list}>{@render aside?.()}{@render children()}</Fold>
 {:else}
-  <section class:flush class:quiet aria-labelledby={title === undefined ? undefined : id}>
+  <section class={{ flush, quiet }} aria-labelledby={title === undefined ? undefined : id}>
     {#if title !== undefined}
       <header>
         <h2 {id}>{title}</h2>

@@ -50,7 +50,7 @@
 
 <dialog
   {@attach openAsModal}
-  class:side
+  class={{ side }}
   aria-label={title}
   aria-describedby={contextLine === null ? undefined : contextId}
   oncancel={(event) => {

@@ -35,7 +35,7 @@
       <dt>
         {#if gloss === undefined}{term}{:else}<Term word={term} {gloss} />{/if}
       </dt>
-      <dd class:number={mono}>
+      <dd class={{ number: mono }}>
         {#if isHexValue(value)}
           <HexValue {value} copyAs={copy === undefined ? undefined : term} />
         {:else}

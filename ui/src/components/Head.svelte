@@ -20,7 +20,7 @@
   } = $props();
 </script>
 
-<div class="head" class:answers>
+<div class={["head", { answers }]}>
   <div class="words">
     <TitleRegion {title}>{#snippet children(id)}<h1 {id} tabindex="-1">{title}</h1>{/snippet}</TitleRegion>
     {#if sentence !== undefined}

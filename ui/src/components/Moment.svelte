@@ -29,7 +29,7 @@
   const RAY_ANGLES = Array.from({ length: 16 }, (_, index) => index * 22.5);
 </script>
 
-<div class="moment" class:compact>
+<div class={["moment", { compact }]}>
   <div class="emblem">
     <svg viewBox="-50 -50 100 100" aria-hidden="true">
       {#each RAY_ANGLES as angle, index (angle)}<path

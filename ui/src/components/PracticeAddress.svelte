@@ -9,7 +9,7 @@
 </script>
 
 {#if rehearsal.state !== null}
-  {@const { wallet } = rehearsal.state}
+  {const { wallet } = $derived(rehearsal.state)}
   <div>
     <Button
       small

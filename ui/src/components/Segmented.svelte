@@ -26,7 +26,7 @@
   }
 </script>
 
-<fieldset class:keys={usesKeys}>
+<fieldset class={{ keys: usesKeys }}>
   <legend class="aside">{legend}</legend>
   {#each options as option (option.value)}
     <label>

@@ -28,8 +28,8 @@
 {#if app.backend.app === null}
   <Copy text={path} what={t("outside.path")} />
 {:else if app.server.isUsed && !saved}
-  {@const { server } = app.backend.app}
-  {@const source = only === undefined ? path : `${path}/${only}`}
+  {const { server } = $derived(app.backend.app)}
+  {const source = $derived(only === undefined ? path : `${path}/${only}`)}
   <Button small onclick={() => void reportSaved(app, server.saveCopy(source, folder && only === undefined))}>
     {t("server.saveCopy")}
   </Button>

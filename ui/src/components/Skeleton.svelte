@@ -18,7 +18,7 @@
   <span class="aside">{t("loading")}</span>
   {#if shown}
     {#each { length: rows }, row (row)}
-      <div class="bar" class:short={row % 2 === 1}></div>
+      <div class={["bar", { short: row % 2 === 1 }]}></div>
     {/each}
   {/if}
 </div>

@@ -16,7 +16,7 @@
 
 <ol aria-label={label}>
   {#each steps as { name }, index (name)}
-    {@const done = index < at}
+    {const done = $derived(index < at)}
     <li class={{ done, now: index === at }} aria-current={index === at ? "step" : undefined}>
       <span class="mark" aria-hidden="true">{done ? "✓" : index + 1}</span>
       {name}

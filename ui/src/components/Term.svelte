@@ -16,7 +16,7 @@
     }}
   >
     {word}
-  </button><span {id} role="tooltip" class:hidden>{gloss}</span>
+  </button><span {id} role="tooltip" class={{ hidden }}>{gloss}</span>
 </span>
 
 <style>

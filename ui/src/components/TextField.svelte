@@ -70,7 +70,7 @@
 
 <div>
   <label for={id}>{host === null ? label : t("server.path", { label, host })}</label>
-  <div class="input" class:with-button={button !== undefined}>
+  <div class={["input", { "with-button": button !== undefined }]}>
     <!-- Screen readers would call an empty required field invalid. -->
     <input
       {id}
@@ -89,7 +89,7 @@
     />
     {@render button?.()}
     {#if choose !== undefined && app !== null && host === null}
-      {@const choice = choose}
+      {const choice = $derived(choose)}
       <Button label={t("choose.of", { what: label })} onclick={() => void browse(choice)}>{t("choose.button")}</Button>
       {#if orFolder}
         <Button label={t("choose.folderOf", { what: label })} onclick={() => void browse({ what: "folder" })}>

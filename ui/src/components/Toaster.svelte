@@ -10,7 +10,7 @@
     <p>
       {toast.text}
       {#if toast.undo !== null}
-        {@const { label, act } = toast.undo}
+        {const { label, act } = $derived(toast.undo)}
         <button
           type="button"
           onclick={() => {

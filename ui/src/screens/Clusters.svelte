@@ -60,8 +60,8 @@
   <Banner cluster={null}>
     <ul class="columns">
       {#each clusters as cluster (cluster.id)}
-        {@const { flame, tasks } = app.verdict(cluster.id)}
-        {@const { earnings, effectiveness } = cluster}
+        {const { flame, tasks } = $derived(app.verdict(cluster.id))}
+        {const { earnings, effectiveness } = $derived(cluster)}
         <li>
           <Flame {flame} size={44} />
           <div>

@@ -140,7 +140,7 @@
 {:else if route.name === "home" && app.committee.unfinished !== null && !node.hasClusters}
   <Welcome />
 {:else if (route.name === "home" || route.name === "clusters") && isOnlyOperator(node.view)}
-  {@const operator = operatorOf(node.view)}
+  {const operator = $derived(operatorOf(node.view))}
   {#if operator !== null && (operator.number !== null || ownPart(node.view).kind !== "unregistered")}<OperatorHome
       {operator}
     />{:else}

@@ -42,7 +42,7 @@
           <Shape shape={SHAPES[node.state]} />
           <span class="words">
             <span class="node">{node.name}</span>
-            <span class="state" class:calls={node.isWaiting || node.state === "unreachable"}>{stateWords(node)}</span>
+            <span class={["state", { calls: node.isWaiting || node.state === "unreachable" }]}>{stateWords(node)}</span>
           </span>
         </button>
       </li>

@@ -45,7 +45,7 @@
     {#if reply === null}
       {#if restart.error === null}<Skeleton />{/if}
     {:else}
-      {@const effect = `${t("restart.effect")} ${reply.consequence}`}
+      {const effect = $derived(`${t("restart.effect")} ${reply.consequence}`)}
       <p id="restart-lead" role="status" class="lead">{leadsWithEffect ? effect : reply.sentence}</p>
       <p>{t("restart.inTurn")}</p>
       <div class="buttons">

@@ -161,7 +161,7 @@
       <Header />
     </div>
     <main
-      class:indented={framed && !hasSteps && !node.hasClusters && !app.nodes.areSeveral}
+      class={{ indented: framed && !hasSteps && !node.hasClusters && !app.nodes.areSeveral }}
       bind:this={main}
       id="main"
       tabindex="-1"

@@ -16,7 +16,7 @@
   <div class="brand" aria-hidden="true"><span>{t("app.name")}</span></div>
   <ul>
     {#each sections(clusterOf(currentRoute)) as { label, icon: Icon, pages } (label)}
-      {@const { route } = pages[0]}
+      {const { route } = $derived(pages[0])}
       <li class={{ foot: route.name === "keys" }}>
         <a
           href={href(route)}

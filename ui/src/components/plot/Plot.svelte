@@ -158,8 +158,8 @@
     <rect class="track" x={middle(ms) - barWidth / 2} width={barWidth} y={y(high)} height={y(low) - y(high)} />
   {/each}
   {#each points as { at: ms, values, missed = 0, marker } (ms)}
-    {@const value = values[0] ?? 0}
-    {@const start = middle(ms) - barWidth / 2}
+    {const value = $derived(values[0] ?? 0)}
+    {const start = $derived(middle(ms) - barWidth / 2)}
     <rect
       class={{ done: marker === undefined }}
       fill="url(#{hatchId})"
@@ -182,16 +182,16 @@
       stroke-dasharray={DASHES[index % 4]}
     />
     {#each points as { at: ms, values } (ms)}
-      {@const value = values[index] ?? null}
-      {@const isLarge = points.length === 1 || (selectedIndex !== null && ms === point?.at)}
+      {const value = $derived(values[index] ?? null)}
+      {const isLarge = $derived(points.length === 1 || (selectedIndex !== null && ms === point?.at))}
       {#if value !== null}<circle cx={middle(ms)} cy={y(value)} r={isLarge ? 4 : 1.5} fill={lineColor(index)} />{/if}
     {/each}
   {/each}
 {/snippet}
 
 {#snippet total()}
-  {@const corners = points.map(({ at: ms, values }) => `L${pointX(ms)} ${y(values[0] ?? 0)}`)}
-  {@const line = `M${x(points[0]?.at ?? from)} ${y(0)}${corners.join("")}`}
+  {const corners = $derived(points.map(({ at: ms, values }) => `L${pointX(ms)} ${y(values[0] ?? 0)}`))}
+  {const line = $derived(`M${x(points[0]?.at ?? from)} ${y(0)}${corners.join("")}`)}
   <path class="filled" d="{line}V{y(0)}z" />
   <path d={line} stroke={lineColor(0)} />
   {#each points as { at: ms, values, marker } (ms)}

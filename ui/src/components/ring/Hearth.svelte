@@ -43,11 +43,11 @@
 <g class="gauge">
   {#each gaugeArcs as piece, index (index)}<path d={piece} class={seats[index]?.level} />{/each}
 </g>
-<g class="fire" class:breathing={flame === "lit"}>
+<g class={["fire", { breathing: flame === "lit" }]}>
   {#if flame !== "dark" && flame !== "ash"}
     {#each flames as one (one.index)}
       <g transform="translate({one.shift * spread} {BASE}) rotate({one.lean})">
-        <path class="tongue" class:unlit={!one.lit} d={tongue(86 * one.height, width)} />
+        <path class={["tongue", { unlit: !one.lit }]} d={tongue(86 * one.height, width)} />
         {#if one.lit}<path class="heart" d={tongue(42 * one.height, width * 0.5)} transform="translate(0 -5)" />{/if}
       </g>
     {/each}

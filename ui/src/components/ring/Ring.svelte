@@ -27,8 +27,10 @@
 </script>
 
 <div
-  class="ring"
-  class:low={seats.some(({ me, state, hidesState }) => me && hidesState !== true && state.length > STATE_LINE_LENGTH)}
+  class={[
+    "ring",
+    { low: seats.some(({ me, state, hidesState }) => me && hidesState !== true && state.length > STATE_LINE_LENGTH) },
+  ]}
   role="group"
   aria-label={t("operators.title")}
 >
@@ -38,7 +40,7 @@
   </svg>
   <ul>
     {#each seats as seat, index (seat.number)}
-      {@const spot = spots[index]}
+      {const spot = $derived(spots[index])}
       {#if spot !== undefined}
         <li style:left={percent(spot.x)} style:top={percent(spot.y)}>
           <RingSeat {seat} upper={spot.upper} isNamed={seats.length <= MAX_NAMED_SEATS || seat.me} />

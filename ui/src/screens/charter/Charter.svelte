@@ -84,7 +84,7 @@
 
 <!-- Charters that this operator hasn't signed go above the report, and signed ones go below it. -->
 {#snippet charterCards(signed: boolean)}
-  {@const me = reply?.me ?? 0}
+  {const me = $derived(reply?.me ?? 0)}
   {#each currentCharters.filter((one) => hasSigned(one, me) === signed) as charter (charter.hash)}
     <CharterCard
       {charter}

@@ -168,7 +168,7 @@
 </Card>
 <div class="columns gap-5">
   {#each clients.clients as client (client.layer)}
-    {@const { name, layer, version } = client}
+    {const { name, layer, version } = $derived(client)}
     <Card quiet title={`${name} ${version ?? t("ownClients.ownDownload")}`}>
       <div class="stack">
         <Facts

@@ -48,7 +48,7 @@
 {#if remedy ?? replacement}
   <div class="buttons gap-2">
     {#if remedy}
-      {@const { order, title } = actionForRemedy(remedy)}
+      {const { order, title } = $derived(actionForRemedy(remedy))}
       <Button
         small
         kind="first"

@@ -34,9 +34,9 @@
   const { flame, sentence, first: firstTask, second: nextTask } = $derived(app.verdict(cluster));
 </script>
 
-<div class="stack gap-4" class:fills class:stale={app.node.stale}>
+<div class={["stack gap-4", { fills, stale: app.node.stale }]}>
   {#if firstTask !== null || flame === "lit"}
-    {@const more = firstTask === null ? (notice ?? praise) : firstTask.more}
+    {const more = $derived(firstTask === null ? (notice ?? praise) : firstTask.more)}
     <StatusBanner label={t("health.verdict")} rank={firstTask?.rank ?? null} {sentence} {more}>
       <TaskButtons actions={firstTask?.actions ?? []} leads />
     </StatusBanner>

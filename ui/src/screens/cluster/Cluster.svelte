@@ -98,7 +98,7 @@
     {:else if setup?.cluster === id && (isQueued || setup.guided)}
       <Card title={t("steps.label")}><StepList {setup} onlyDue /></Card>
     {:else if milestone !== null && milestone.kind !== dismissedMilestone}
-      {@const { kind, ...words } = milestone}
+      {const { kind, ...words } = $derived(milestone)}
       <Moment level={2} {...words}>
         {#if kind === "payout"}
           <a href={href({ name: "earnings", cluster: id })}>{t("milestone.earnings")}</a>

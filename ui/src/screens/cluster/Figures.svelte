@@ -66,7 +66,7 @@
     <Strip {cluster} />
     <!-- No countdown while the cluster can't sign ("dark"), or for a duty that falls within a planned pause. -->
     {#if !node.stale && cluster.health.flame !== "dark" && nextDuty !== null && nextDuty.due_ms >= (cluster.resumes_ms ?? 0)}
-      {@const minutes = Math.ceil((nextDuty.due_ms - node.nowMs) / 60_000)}
+      {const minutes = $derived(Math.ceil((nextDuty.due_ms - node.nowMs) / 60_000))}
       <!-- Only minutes: redrawing a text every second would cost more than the rest of the app. -->
       <p class="muted">{count("strip.next", Math.max(1, minutes))}</p>
     {/if}

@@ -16,7 +16,9 @@
 
 <ol aria-label={t("strip.title")}>
   {#each cluster.strip.slice(-MAX_MARKS) as { slot, kind, mark, delay } (`${slot} ${kind}`)}
-    {@const label = `${dutyKind(kind)}, ${t("slot.numbered", { slot: grouped(slot) })}: ${markWord(mark, delay)}`}
+    {const label = $derived(
+      `${dutyKind(kind)}, ${t("slot.numbered", { slot: grouped(slot) })}: ${markWord(mark, delay)}`,
+    )}
     <li>
       <a
         href={href(dutiesOf(cluster.id, { duty: { slot, kind } }))}

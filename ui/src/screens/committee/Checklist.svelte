@@ -166,7 +166,7 @@
   {:else if due === "backup"}
     <ProofsStep />
   {:else if due === "deposit" && committee.keyshares !== null}
-    {@const { keyshares } = committee}
+    {const keyshares = $derived(committee.keyshares)}
     <Card>
       <div class="stack">
         {#if pendingDeposits.length === 0}<Figure
@@ -232,7 +232,7 @@
 </Question>
 
 {#if signing.open !== null}
-  {@const { explanation, transaction, hasChanged } = signing.open}
+  {const { explanation, transaction, hasChanged } = $derived(signing.open)}
   <TransactionDialog
     {explanation}
     {transaction}

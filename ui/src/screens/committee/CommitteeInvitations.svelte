@@ -55,7 +55,8 @@
 </OpenSeats>
 
 {#if dialogSeat !== undefined && dialogSeat.link !== null}
-  {@const { number: seat, link } = dialogSeat}
+  {const seat = $derived(dialogSeat.number)}
+  {const link = $derived(dialogSeat.link)}
   <Dialog title={t("invite.title", { seat })} onclose={() => (dialogSeatNumber = null)}>
     <div class="stack">
       <p>{t("committee.linkText")}</p>

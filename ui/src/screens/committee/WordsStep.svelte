@@ -26,7 +26,7 @@
 </script>
 
 {#if seat !== undefined}
-  {@const { number, name, words } = seat}
+  {const { number, name, words } = $derived(seat)}
   {#key words.join()}
     <div class="stack gap-2">
       <h2>{t("committee.wordsWith", { name: committee.invited_by ?? name })}</h2>

@@ -62,7 +62,7 @@
       <p class="small muted">{reply.summary}</p>
     {/if}
     {#if reply.found_client !== undefined}
-      {@const url = reply.found_client}
+      {const url = $derived(reply.found_client)}
       <div class="buttons">
         <Button disabled={settings.busy} onclick={() => void useClient(url)}>{t("controller.useClient")}</Button>
       </div>

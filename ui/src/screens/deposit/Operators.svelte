@@ -37,8 +37,8 @@
 </script>
 
 {#each unprovenSeats as seat (seat.number)}
-  {@const [name, backup] = [operatorTitle(seat), backupOf(seat)] as const}
-  {@const statement = t(about === "lock" ? "lock.confirm" : "deposit.hasBackup", { name })}
+  {const [name, backup] = $derived([operatorTitle(seat), backupOf(seat)] as const)}
+  {const statement = $derived(t(about === "lock" ? "lock.confirm" : "deposit.hasBackup", { name }))}
   <div class="row">
     <p>
       <strong>{t("deposit.nodeOf", { name })}</strong>

@@ -74,8 +74,8 @@
       <Notice tone="warning"><p>{verdict.reason}</p></Notice>
     {/if}
     {#if verdict.kind === "pay" || verdict.kind === "manager"}
-      {@const { validator } = verdict.next}
-      {@const ways = waysOf(verdict).filter(isOffered)}
+      {const { validator } = $derived(verdict.next)}
+      {const ways = $derived(waysOf(verdict).filter(isOffered))}
       <p>{ways.includes("sender") ? t("pay.fromAddress") : t("pay.pasteFirst")}</p>
       <!-- The best way gets the primary button in a row of its own. Any others share a second row. -->
       {#each [ways.slice(0, 1), ways.slice(1)].filter((row) => row.length > 0) as row, position (position)}

@@ -75,7 +75,7 @@
         <p>{t("diversity.askText")}</p>
         <div class="buttons">
           {#each seatsToAsk as one (one.number)}
-            {@const name = operatorName(one)}
+            {const name = $derived(operatorName(one))}
             <Button small onclick={() => void app.copy(questionFor(cluster, one), t("diversity.asked", { name }))}>
               {t("diversity.ask", { name })}
             </Button>

@@ -83,7 +83,7 @@
     </Form>
     <div class="stack" role="status">
       {#if whatIfQuery.answer.kind === "done"}
-        {@const { verdict, replay } = whatIfQuery.answer.reply}
+        {const { verdict, replay } = $derived(whatIfQuery.answer.reply)}
         <p class="lead">{verdict.sentence}</p>
         <p>{verdict.summary}</p>
         {#if replay !== null}<p>{t("part.replay", { sentence: replay.sentence })}</p>{/if}

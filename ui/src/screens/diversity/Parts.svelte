@@ -36,7 +36,7 @@
   ]}
 >
   {#each PARTS as dependency (dependency)}
-    {@const verdict = verdictOf(cluster, dependency)}
+    {const verdict = $derived(verdictOf(cluster, dependency))}
     <tr>
       <th scope="row">
         <span class="part">
@@ -47,8 +47,8 @@
         </span>
       </th>
       {#each cluster.seats as seat (seat.number)}
-        {@const part = partOf(cluster, seat, dependency)}
-        {@const text = textOf(part)}
+        {const part = $derived(partOf(cluster, seat, dependency))}
+        {const text = $derived(textOf(part))}
         <td>
           <Button
             small

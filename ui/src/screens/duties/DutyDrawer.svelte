@@ -109,7 +109,7 @@
       </p>
       <ul class="signers">
         {#each cluster.seats as seat (seat.number)}
-          {@const signed = duty.signers.includes(seat.number)}
+          {const signed = $derived(duty.signers.includes(seat.number))}
           <li>
             <Shape shape={signed ? "full" : "pending"} />
             <span>{operatorTitle(seat)}{seat.me ? ` (${t("seat.me")})` : ""}</span>
@@ -131,7 +131,7 @@
         <h3>{t("drawer.sameSlot")}</h3>
         <ul>
           {#each sameSlot as other (other.kind)}
-            {@const [mark, delay] = [markOf(other), worstDelay(other)]}
+            {const [mark, delay] = $derived([markOf(other), worstDelay(other)])}
             <li>
               <MarkShape {mark} {delay} form={formOf(other.kind)} />
               <span>

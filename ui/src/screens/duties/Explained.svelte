@@ -81,7 +81,7 @@
     {#if reply.cause !== null}<p class="cause">{reply.cause.sentence}</p>{/if}
     <ol>
       {#each reply.operators as operator (operator.number)}
-        {@const seat = seatsByNumber.get(operator.number)}
+        {const seat = $derived(seatsByNumber.get(operator.number))}
         <li class={{ blamed: operator.number === reply.cause?.operator }}>
           <span class="name">
             {seat === undefined ? t("seat.numbered", { number: operator.number }) : operatorTitle(seat)}

@@ -38,7 +38,7 @@
         <CircleDashed size={20} aria-hidden="true" />
       {/if}
       <span>{stageWord(step.stage)}</span>
-      <span class="at" class:number={step.kind === "passed" && step.atMs !== null}>{describeStep(step)}</span>
+      <span class={["at", { number: step.kind === "passed" && step.atMs !== null }]}>{describeStep(step)}</span>
     </li>
   {/each}
 </ol>

@@ -189,15 +189,13 @@
 <div class="frame">
   <div class="names" aria-hidden="true" style:padding-top="{AXIS_HEIGHT}px">
     <div
-      class="window"
-      class:wide={hasValidatorNames}
+      class={["window", { wide: hasValidatorNames }]}
       style:height="{Math.min(rows.length * ROW_HEIGHT, MAX_HEIGHT - AXIS_HEIGHT)}px"
     >
       {#each rowRange.end > rowRange.first ? rows.slice(rowRange.first, rowRange.end) : [] as row, step (row.key)}
         <span
-          class="name"
+          class={["name", { number: rowsBy === "validator" }]}
           title={rowName(row.key)}
-          class:number={rowsBy === "validator"}
           style:height="{ROW_HEIGHT}px"
           style:transform="translateY({(rowRange.first + step) * ROW_HEIGHT - scrolled.top}px)"
         >
@@ -234,10 +232,10 @@
       {#each shownRows as row (rows[row]?.key)}
         <div role="row" aria-rowindex={row + 1}>
           {#each shownColumns as column (columns[column]?.slot)}
-            {@const duties = timeline.at(row, column)}
-            {@const first = foremost(duties)}
-            {@const [mark, delay] = first === null ? [null, null] : markAndDelay(row, first)}
-            {@const isActive = row === active.row && column === active.column}
+            {const duties = $derived(timeline.at(row, column))}
+            {const first = $derived(foremost(duties))}
+            {const [mark, delay] = $derived(first === null ? [null, null] : markAndDelay(row, first))}
+            {const isActive = $derived(row === active.row && column === active.column)}
             <!-- Key presses are handled by the grid, not by each cell. -->
             <!-- svelte-ignore a11y_click_events_have_key_events -->
             <div
@@ -246,9 +244,7 @@
               aria-label={cellLabel(row, column, duties)}
               data-cell="{row} {column}"
               tabindex={isActive ? 0 : -1}
-              class:opens={columns[column]?.opens}
-              class:missed={mark === "missed"}
-              class:filled={first !== null}
+              class={{ opens: columns[column]?.opens, missed: mark === "missed", filled: first !== null }}
               style:width="{CELL_WIDTH}px"
               style:height="{ROW_HEIGHT}px"
               style:transform="translate({column * CELL_WIDTH}px, {row * ROW_HEIGHT}px)"

@@ -74,7 +74,7 @@
         <Notice tone="warning"><p>{t("split.missing")}</p></Notice>
       {/if}
       {#if reply.warning !== undefined}
-        {@const address = reply.withdrawal_address}
+        {const address = $derived(reply.withdrawal_address)}
         <Notice tone="warning"><p>{reply.warning}</p></Notice>
         {#if address !== null && lidoOf(address) === undefined}
           <p>{t("split.feesLater")}</p>

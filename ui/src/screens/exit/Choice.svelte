@@ -54,7 +54,7 @@
   {/snippet}
   <ul>
     {#each validators as validator, index (validator.pubkey)}
-      {@const { pubkey, withdrawal_address: address } = validator}
+      {const { pubkey, withdrawal_address: address } = $derived(validator)}
       <li>
         <input
           id="{id}-{index}"

@@ -132,7 +132,7 @@
         </SubmitButton>{/if}
     </div>
     {#if keysToConfirm !== null}
-      {@const keys = keysToConfirm}
+      {const keys = $derived(keysToConfirm)}
       <ConfirmExit
         {cluster}
         validators={validators.filter(({ pubkey }) => keys.includes(pubkey))}

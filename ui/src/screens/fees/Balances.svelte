@@ -32,8 +32,8 @@
 </script>
 
 {#each groups as group (`${group.owner} ${group.operators.join()}`)}
-  {@const { state, deposit, left: departedOperators, stake_eth: stake } = group}
-  {@const change = balanceChange(group)}
+  {const { state, deposit, left: departedOperators, stake_eth: stake } = $derived(group)}
+  {const change = $derived(balanceChange(group))}
   <Card>
     <div class="stack gap-2">
       <div class="row ends">

@@ -23,8 +23,8 @@
     <li>
       {t("ssv.replace.remove")}
       {#each groups.filter(({ state }) => state !== "empty") as group (`${group.owner} ${group.operators.join()}`)}
-        {@const { operators, needed, left: departedOperators } = group}
-        {@const name = t("ssv.watch.cluster", { operators: directory.called(operators) })}
+        {const { operators, needed, left: departedOperators } = $derived(group)}
+        {const name = $derived(t("ssv.watch.cluster", { operators: directory.called(operators) }))}
         <div class="row" role="group" aria-label={name}>
           <div>
             <strong>{name}</strong>

@@ -23,7 +23,7 @@
   <Card quiet={kind === "remove"}>
     <Table label={t("ssv.watch.duties")} columns={[t("ssv.watch.validator"), t("ssv.watch.duties"), t("watch.change")]}>
       {#each validators as duties (duties.pubkey)}
-        {@const { pubkey, state } = duties}
+        {const { pubkey, state } = $derived(duties)}
         <tr>
           <th scope="row" class="number">{short(pubkey)}</th>
           <td>{dutyWords(duties)}</td>

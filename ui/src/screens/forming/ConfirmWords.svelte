@@ -64,7 +64,7 @@
       {#if ownComputers.count > 1}<WaitingNodes />{/if}
     </WordsAnswer>
   {:else}
-    {@const waitingText = ownComputers.company === "own" ? "confirmWords.waitingOwn" : "confirmWords.waiting"}
+    {const waitingText = $derived(ownComputers.company === "own" ? "confirmWords.waitingOwn" : "confirmWords.waiting")}
     <div class="stack gap-2 sticks">
       <p role="status"><strong>{count(waitingText, unconfirmedCount)}</strong></p>
       {#if ownComputers.count > 1}<WaitingNodes />{/if}

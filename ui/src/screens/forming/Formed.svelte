@@ -42,7 +42,7 @@
 
 <!-- After a split, the organizer (seat 1) still has the full key in their old validator client. -->
 {#if formed !== null}
-  {@const hasOldSigner = isSplit && forming.me === 1}
+  {const hasOldSigner = $derived(isSplit && forming.me === 1)}
   {#snippet continueButton()}
     {#if formed.restart_needed}<p>{t("imported.restart")}</p>{/if}
     <div>

@@ -145,9 +145,10 @@
     </Button>
   </div>
 {:else}
-  {@const isFormed = forming.stage === "formed" && change === null}
-  {@const showsInviteHeading =
-    forming.stage === "inviting" && change === null && forming.seats.some(({ link }) => link !== null)}
+  {const isFormed = $derived(forming.stage === "formed" && change === null)}
+  {const showsInviteHeading = $derived(
+    forming.stage === "inviting" && change === null && forming.seats.some(({ link }) => link !== null),
+  )}
   {#if !isFormed && !showsInviteHeading}
     <Head
       {title}
@@ -164,7 +165,7 @@
     {/if}
     <!-- A node that's waiting already has a button below. -->
     {#if firstNode !== undefined && !firstNode.isShown && !firstNode.isWaiting}
-      {@const { id, name } = firstNode}
+      {const { id, name } = $derived(firstNode)}
       <div><Button small onclick={() => void app.nodes.show(id)}>{t("ownSeat.switchTo", { name })}</Button></div>
     {/if}
     {#if ownComputers.count > 1 && forming.stage !== "agreeing" && forming.stage !== "formed"}<WaitingNodes />{/if}

@@ -91,10 +91,10 @@
 
 <OpenSeats seats={openSeats}>
   {#snippet actions(number)}
-    {@const seat = forming.seats.find((one) => one.number === number && one.link !== null)}
+    {const seat = $derived(forming.seats.find((one) => one.number === number && one.link !== null))}
     {#if seat !== undefined}
-      {@const kind = seat === firstFreeSeat ? "first" : "plain"}
-      {@const isForCharon = offersCharon && changeIn(forming) === null && forCharon.includes(number)}
+      {const kind = $derived(seat === firstFreeSeat ? "first" : "plain")}
+      {const isForCharon = $derived(offersCharon && changeIn(forming) === null && forCharon.includes(number))}
       {#if isStaying(seat) || isForCharon}
         <Button
           kind="quiet"
@@ -107,7 +107,7 @@
           {t("invite.instead")}
         </Button>
       {:else}
-        {@const isOwn = ownSeats.includes(number)}
+        {const isOwn = $derived(ownSeats.includes(number))}
         <Button
           {kind}
           label={t(isOwn ? "ownSeat.openOf" : "invite.openOf", { seat: numberOf(seat) })}
@@ -123,8 +123,8 @@
   {/snippet}
 </OpenSeats>
 {#each forming.seats as seat (seat.number)}
-  {@const needsFile = seat.named && forming.record === null}
-  {@const message = seat.named ? seat.charon_message : undefined}
+  {const needsFile = $derived(seat.named && forming.record === null)}
+  {const message = $derived(seat.named ? seat.charon_message : undefined)}
   {#if needsFile || message !== undefined || failedChecks(seat).length > 0}
     <div class="stack gap-2">
       <p><b>{t("seats.of", { number: numberOf(seat), name: seatName(seat, forming.me) })}</b></p>

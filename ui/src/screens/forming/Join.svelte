@@ -192,11 +192,12 @@
 {/if}
 
 {#snippet invitation(invite: InviteReply)}
-  {@const { plan, obstacle } = invite}
-  {@const riskFacts =
+  {const { plan, obstacle } = $derived(invite)}
+  {const riskFacts = $derived(
     terms === undefined
       ? { ...riskFactsOf(plan, app.ownComputers.count), sharedRisk: shared?.risk, isChange: !isNew }
-      : committeeRiskFacts(terms)}
+      : committeeRiskFacts(terms),
+  )}
   {#if isNew}
     <Moment compact {title}><PlaceNote /></Moment>
   {/if}

@@ -51,7 +51,7 @@
     ]}
   >
     {#each beacons as beacon (beacon.url)}
-      {@const state = stale ? "unknown" : beacon.state}
+      {const state = $derived(stale ? "unknown" : beacon.state)}
       <tr>
         <th scope="row" class="number">{beacon.url}</th>
         <td>

@@ -73,15 +73,15 @@
 {#snippet list(shown: readonly Check[])}
   <ul>
     {#each shown as check, index (`${index} ${check.title}`)}
-      {@const grade = stale ? "unknown" : check.grade}
+      {const grade = $derived(stale ? "unknown" : check.grade)}
       <li>
         <span class="grade"><Shape shape={shapeFor(grade)} />{gradeWord(grade)}</span>
         <div>
           <h3>{check.title}</h3>
           <p>{check.found}</p>
           {#if check.remedy !== null}
-            {@const fix = fixFor(check.measured)}
-            {@const settings = settingsFor(check.measured)}
+            {const fix = $derived(fixFor(check.measured))}
+            {const settings = $derived(settingsFor(check.measured))}
             <p class="act">{check.remedy}</p>
             {#if fix !== null}<div>
                 <Button

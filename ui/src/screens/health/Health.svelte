@@ -120,7 +120,7 @@
     {:else}
       <div class="stack gap-4">
         {#if unexplained !== null}
-          {@const about = alertId(unexplained)}
+          {const about = $derived(alertId(unexplained))}
           {#key about}
             <CauseQuestion
               alert={unexplained}

@@ -76,7 +76,7 @@
 {#if waiting !== ""}<p class="muted">{waiting}</p>{/if}
 <ol>
   {#each steps as step, position (position)}
-    {@const done = isDone(step)}
+    {const done = $derived(isDone(step))}
     <li class={{ next: position === nextIndex }} aria-current={position === nextIndex ? "step" : undefined}>
       {#if step.done === null}
         <label>
@@ -107,7 +107,7 @@
 
 {#snippet help(action: StepAction)}
   {#if action.kind === "open"}
-    {@const link = linkTo(action.place)}
+    {const link = $derived(linkTo(action.place))}
     <a href={link.to}>{link.label}</a>
   {:else if action.kind === "run"}
     <NodeCommand command={action.command} />

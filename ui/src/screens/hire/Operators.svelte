@@ -152,7 +152,7 @@
       ]}
     >
       {#each found.found as operator (operator.number)}
-        {@const { number } = operator}
+        {const { number } = $derived(operator)}
         <tr>
           <th scope="row">{numberedName(number, operator.name)}</th>
           <td class="number">{operator.fee} ETH</td>

@@ -162,8 +162,9 @@
 </Question>
 
 {#if showsWalletDialog && checked !== null && chain?.transaction}
-  {@const keys = checked.shares.validators.map(({ pubkey }) => short(pubkey)).join(", ")}
-  {@const { transaction, sheet, days, value } = chain}
+  {const keys = $derived(checked.shares.validators.map(({ pubkey }) => short(pubkey)).join(", "))}
+  {const transaction = $derived(chain.transaction)}
+  {const { sheet, days, value } = $derived(chain)}
   <TransactionDialog
     explanation={{ title: transaction.title, effects: [t("hire.pays", { value, days })], warnings, sheet }}
     {transaction}

@@ -36,10 +36,10 @@
 <div class="stack gap-4">
   <KeyChoice bind:ofOperator />
   {#if !ofOperator && clusterRestore.answer.kind === "done"}
-    {@const wait = howLong(epochsMs(3, node.view?.network))}
+    {const wait = $derived(howLong(epochsMs(3, node.view?.network)))}
     <ImportResult reply={clusterRestore.answer.reply} next={t("restoreBackup.next", { wait })} />
   {:else if ofOperator && operatorKeyRestore.answer.kind === "done"}
-    {@const { settings, remaining } = operatorKeyRestore.answer.reply}
+    {const { settings, remaining } = $derived(operatorKeyRestore.answer.reply)}
     <Card title={t("restoreBackup.operator.done")}>
       <div class="stack" role="status">
         {#each remaining as step (step)}<p><strong>{step}</strong></p>{/each}

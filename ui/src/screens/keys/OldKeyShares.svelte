@@ -59,7 +59,7 @@
     <p>{t("oldShares.text")}</p>
     <ul class="stack">
       {#each generations as generation (generation.cluster)}
-        {@const left = leftToDestroy(generation)}
+        {const left = $derived(leftToDestroy(generation))}
         <li>
           <p>
             {t("oldShares.replaced", { ago: ago(generation.replaced_ms, node.nowMs) })}

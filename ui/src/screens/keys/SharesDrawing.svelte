@@ -31,7 +31,7 @@
 
 <svg viewBox="0 0 240 130" aria-hidden="true">
   {#each OPERATORS as operator (operator)}
-    {@const signs = signing.includes(operator)}
+    {const signs = $derived(signing.includes(operator))}
     {#if signs}<path class="line" d="M{shareX(operator)} 44L{KEY_CENTER.x} {KEY_CENTER.y - 26}" />{/if}
     <circle class={["share", signs && "lit", operator === lost && "lost"]} cx={shareX(operator)} cy="26" r="17" />
     <text x={shareX(operator)} y="26">{operator}</text>

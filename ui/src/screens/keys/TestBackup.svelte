@@ -56,7 +56,7 @@
       {#if query.busy}
         <p>{t("testBackup.opening")}</p>
       {:else if clusterTest.answer.kind === "done"}
-        {@const { cluster, operator, validators, made_ms: madeMs } = clusterTest.answer.reply}
+        {const { cluster, operator, validators, made_ms: madeMs } = $derived(clusterTest.answer.reply)}
         <p><strong>{count("testBackup.done", validators)}</strong></p>
         <p>{t("testBackup.facts", { cluster, number: operator, ago: ago(madeMs, app.node.nowMs) })}</p>
       {:else if operatorKeyTest.answer.kind === "done"}

@@ -154,7 +154,7 @@
       {#if searching}
         <p>{t("beaconChoice.looking")}</p>
       {:else if search.answer.kind === "done"}
-        {@const { found, looked_at: where } = search.answer.reply}
+        {const { found, looked_at: where } = $derived(search.answer.reply)}
         {#if found.length === 0}
           <p><strong>{t("beaconChoice.noAnswer")}</strong></p>
           <p class="small muted">{t("beaconChoice.lookedAt", { where: where.join(", ") })}</p>
@@ -162,7 +162,7 @@
         {/if}
         <ul class="stack">
           {#each found as beacon (beacon.url)}
-            {@const execution = settings.executionOffer(beacon)}
+            {const execution = $derived(settings.executionOffer(beacon))}
             <li class="row">
               <div>
                 <p>

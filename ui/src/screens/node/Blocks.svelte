@@ -45,7 +45,7 @@
         />
       {/if}
       {#each clusters as cluster (cluster.id)}
-        {@const builders = buildersOf(cluster)}
+        {const builders = $derived(buildersOf(cluster))}
         {#if builders !== undefined && (saved.builders || builders.support.length > 0)}
           <ClusterBuilders {cluster} {builders} nodeSettings={builderSettings} />
         {/if}

@@ -76,11 +76,13 @@
       <p class="muted">{t("channels.text")}</p>
       <ul class="stack">
         {#each model.channels ?? [] as channel (channel.id)}
-          {@const name = `${channelWord(channel.kind)} ${channel.goes_to}`}
+          {const name = $derived(`${channelWord(channel.kind)} ${channel.goes_to}`)}
           <li class="row">
             <div class="what">
               <p><strong>{channelWord(channel.kind)}</strong> <span class="number">{channel.goes_to}</span></p>
-              <p class="small" class:muted={(channel.last?.error ?? null) === null}>{describeLastDelivery(channel)}</p>
+              <p class={["small", { muted: (channel.last?.error ?? null) === null }]}>
+                {describeLastDelivery(channel)}
+              </p>
             </div>
             <label for="{id}-{channel.id}">{t("channels.least")}</label>
             <select

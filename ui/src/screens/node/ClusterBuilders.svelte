@@ -109,7 +109,7 @@
   {:else}
     <Table label={t("builders.table")} columns={[t("builders.host"), t("builders.operators"), t("builders.listedBy")]}>
       {#each builders.support as builder (builder.host)}
-        {@const state = builderState(builder, cluster)}
+        {const state = $derived(builderState(builder, cluster))}
         <tr>
           <td class="mono">{builder.host}</td>
           <td>{builderCount(builder, cluster)} <Tag tone={TONES[state]}>{t(`builders.state.${state}`)}</Tag></td>

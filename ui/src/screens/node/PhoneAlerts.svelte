@@ -85,7 +85,7 @@
       {@render children?.()}
     </div>
   {:else}
-    {@const id = testedChannelId}
+    {const id = $derived(testedChannelId)}
     <DeliveryCheck {onarrived} onmissing={() => void removeChannel(id)} />
   {/if}
   <p role="status">

@@ -63,7 +63,7 @@
     {/if}
     <ul class="stack">
       {#each search.found as beacon (beacon.url)}
-        {@const execution = settings.executionOffer(beacon)}
+        {const execution = $derived(settings.executionOffer(beacon))}
         <li class="row">
           <div>
             <p><strong class="number">{beacon.url}</strong> {beaconWord(beacon.state)}</p>

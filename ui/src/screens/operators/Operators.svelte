@@ -102,7 +102,7 @@
   <Card>
     <Table label={t("operators.title")} {columns}>
       {#each seats as seat (seat.number)}
-        {@const [current, name] = [node.stale ? null : seat, operatorTitle(seat)] as const}
+        {const [current, name] = $derived([node.stale ? null : seat, operatorTitle(seat)] as const)}
         <tr>
           <th scope="row">
             <a href={href({ name: "operators", cluster: id, operator: seat.number })}>
@@ -127,7 +127,7 @@
       {/each}
     </Table>
   </Card>
-  <div class:columns={!isCommittee}>
+  <div class={{ columns: !isCommittee }}>
     <Card title={t("operators.uptime")} quiet>
       {#if hasTrend}
         <Plot

@@ -14,7 +14,7 @@
   const isDone = $derived(number < current);
 </script>
 
-<li class:done={isDone} aria-current={number === current ? "step" : undefined}>
+<li class={{ done: isDone }} aria-current={number === current ? "step" : undefined}>
   <span class="mark" aria-hidden="true">{isDone ? "✓" : number}</span>
   <div class="stack gap-2">
     <p class="title">

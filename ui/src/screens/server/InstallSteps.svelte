@@ -17,7 +17,7 @@
   <p>{t("server.downloadPackage", { version: info.version })}</p>
   <CommandBox command={info.server_install_command} />
 {:else if info !== null}
-  {@const file = `hearth_${info.version}_*.deb`}
+  {const file = $derived(`hearth_${info.version}_*.deb`)}
   <p>{t("server.copyPackage", { version: info.version })}</p>
   <CommandBox command={copyCommand(file, destination)} />
   <p>{t("server.installPackage")}</p>

@@ -14,7 +14,7 @@
 
 <div class="stack gap-2" role="status">
   {#if phase?.kind === "failed"}
-    {@const { kind, details } = phase.problem}
+    {const { kind, details } = $derived(phase.problem)}
     <p><strong>{t(`server.problem.${kind}`)}</strong> {t(`server.remedy.${kind}`)}</p>
     {#if details !== ""}<RawDetails text={details} />{/if}
     {#if kind === "unreachable"}<LocalNetworkHint />{/if}

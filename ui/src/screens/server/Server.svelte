@@ -33,8 +33,8 @@
       <div class="stack">
         <LinkState login={server} />
         {#if server.phase?.kind === "failed"}
-          {@const { kind } = server.phase.problem}
-          {@const needsLogin = kind === "signed_out" || kind === "not_approved" || kind === "refused"}
+          {const { kind } = $derived(server.phase.problem)}
+          {const needsLogin = $derived(kind === "signed_out" || kind === "not_approved" || kind === "refused")}
           {#if kind === "no_hearth" || kind === "old_hearth"}<Command name="install" />{/if}
           <div>
             <Button onclick={() => void server.order({ action: "sign_in" })}>

@@ -10,7 +10,7 @@
 <ul class="stack">
   {#each answers as { title, about, isUsual, onchoose } (title)}
     <li>
-      <button type="button" class:first={isUsual} onclick={onchoose}>
+      <button type="button" class={{ first: isUsual }} onclick={onchoose}>
         <span>
           <strong>{title}</strong>
           <span class="muted">{about}</span>

@@ -62,7 +62,7 @@
     <ServiceStep onfound={(found) => (service = found)} />
     <div class="buttons"><Later step="boot" /></div>
   {:else}
-    {@const hasService = service !== "missing"}
+    {const hasService = $derived(service !== "missing")}
     <p class="muted">{hasService ? t("setup.bootAsks") : t("running.sessionText")}</p>
     <ErrorCard {error} />
     <div class="buttons">

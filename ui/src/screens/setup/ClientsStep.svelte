@@ -130,8 +130,8 @@
     {:else if isSearching && way === "default"}
       <Skeleton />
     {:else if foundBeacon !== undefined && way === "default"}
-      {@const { url, version } = foundBeacon}
-      {@const execution = settings.executionOffer(foundBeacon)}
+      {const { url, version } = $derived(foundBeacon)}
+      {const execution = $derived(settings.executionOffer(foundBeacon))}
       <Card>
         <p class="lead">{t("beaconChoice.found", { name: version?.split("/")[0] ?? url })}</p>
         <p class="muted">{foundBeacon.network === null ? url : `${foundBeacon.network} · ${url}`}</p>

@@ -42,7 +42,7 @@
 {:else}
   <Question title={t("setup.phone")} sentence={app.server.isUsed ? t("setup.phoneOfServer") : t("setup.phoneText")}>
     {#if workingChannel !== undefined && model.done === "test"}
-      {@const { id } = workingChannel}
+      {const { id } = $derived(workingChannel)}
       <DeliveryCheck onarrived={finishAlerts} onmissing={() => void model.remove(id)} />
     {:else if workingChannel !== undefined}
       <p class="lead">{t("setup.phoneOn", { channel: channelWord(workingChannel.kind) })}</p>

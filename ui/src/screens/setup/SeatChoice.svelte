@@ -61,7 +61,7 @@
     </Button>
   </div>
   {#each seats as taker, position (position)}
-    {@const legend = t("seatPlan.seat", { number: position + 1 })}
+    {const legend = $derived(t("seatPlan.seat", { number: position + 1 }))}
     <div class="row">
       <strong>{legend}</strong>
       <Segmented

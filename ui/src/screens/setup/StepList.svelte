@@ -54,10 +54,10 @@
   }
 </script>
 
-<ol class:long={setup.committee} aria-label={t("steps.label")}>
+<ol class={{ long: setup.committee }} aria-label={t("steps.label")}>
   {#each shown as step, index (step.kind)}
-    {@const { kind, state, title, waiting_for: awaitedOperators } = step}
-    {@const link = linkOf(step)}
+    {const { kind, state, title, waiting_for: awaitedOperators } = $derived(step)}
+    {const link = $derived(linkOf(step))}
     <li class={state} aria-current={kind === currentKind ? "step" : undefined}>
       <span class="mark" aria-hidden="true">{state === "done" ? "✓" : index + 1}</span>
       <div>

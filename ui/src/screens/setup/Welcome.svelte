@@ -24,7 +24,7 @@
 </script>
 
 {#if newCluster.unfinished !== null || committee.unfinished !== null}
-  {@const name = newCluster.unfinished?.plan.name ?? committee.unfinished?.name ?? t("committee.title")}
+  {const name = $derived(newCluster.unfinished?.plan.name ?? committee.unfinished?.name ?? t("committee.title"))}
   <Head title={name === "" ? t("forming.title") : name} />
   <Banner cluster={null}>
     <Frame>

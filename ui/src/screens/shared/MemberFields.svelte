@@ -33,7 +33,7 @@
   <strong>{t("shared.planning.part")}</strong>
   {#each rows as row, n (n)}
     <!-- Friends are numbered by their seats, and the organizer has seat 1. -->
-    {@const seat = n + 1}
+    {const seat = $derived(n + 1)}
     <label for="{id}-{n}">{n === 0 ? t("shared.ownWallet") : t("shared.planning.friend", { n: seat })}</label>
     <input
       id="{id}-{n}"

@@ -77,7 +77,7 @@
         <SentQuestion {onanswer} />
       {:else}
         {#each actions as next, index (next.kind)}
-          {@const note = next.kind === "payout" ? dustNote(shared) : null}
+          {const note = $derived(next.kind === "payout" ? dustNote(shared) : null)}
           <div class="stack">
             {#if ownMember !== undefined && next.kind === "payout" && index === 0}
               <Figure label={t("shared.mine.waitingLong")} amount={ether(ownMember.waiting_wei)} />

@@ -17,7 +17,7 @@
 
 <ul class={isWhole ? "lines" : "tiles"} aria-label={t("shared.members")}>
   {#each members as { wallet, part } (wallet)}
-    {@const isOwn = own !== null && isSameAddress(own, wallet)}
+    {const isOwn = $derived(own !== null && isSameAddress(own, wallet))}
     <li class={{ own: isOwn }}>
       <strong>{isOwn ? t("seats.you", { name: part }) : part}</strong>
       {#if isWhole}<HexValue value={wallet} />{:else}<span class="number muted">{short(wallet)}</span>{/if}

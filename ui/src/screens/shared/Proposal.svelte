@@ -28,7 +28,7 @@
   <h2 {id}>{proposal.title}</h2>
   <ul class="row gap-2">
     {#each shared.members as { position } (position)}
-      {@const hasSigned = proposal.signed_by.includes(position)}
+      {const hasSigned = $derived(proposal.signed_by.includes(position))}
       <li>
         <Tag tone={hasSigned ? "ok" : "ash"}>
           {t(hasSigned ? "shared.open.signed" : "shared.open.unsigned", { name: namesAt(shared, [position]) })}

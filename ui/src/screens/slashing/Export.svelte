@@ -52,7 +52,7 @@
     <ErrorCard error={exportQuery.error} />
     <div role="status">
       {#if exportQuery.answer.kind === "done"}
-        {@const { path: at, validators, bytes: size } = exportQuery.answer.reply}
+        {const { path: at, validators, bytes: size } = $derived(exportQuery.answer.reply)}
         <p>
           <strong>{count("export.done", validators, { path: at, size: bytes(size) })}</strong>
           <ShowFile path={at} />

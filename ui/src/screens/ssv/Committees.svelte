@@ -55,8 +55,8 @@
       columns={[t("ssvHome.committee"), t("seat.state"), t("validator.title"), t("ssvHome.done")]}
     >
       {#each showsAll ? committees : committees.slice(0, COLLAPSED_ROWS) as committee (committee.id)}
-        {@const { id, name, health, seats } = committee}
-        {@const shownState = isStateUnknown ? "unknown" : committeeState(committee)}
+        {const { id, name, health, seats } = $derived(committee)}
+        {const shownState = $derived(isStateUnknown ? "unknown" : committeeState(committee))}
         <tr>
           <th scope="row">
             <a href={href({ name: "cluster", cluster: id })}>{name}</a>

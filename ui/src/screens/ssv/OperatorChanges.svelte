@@ -81,8 +81,8 @@
   {#if sent === null}
     <Form>
       {#if terms?.announced !== undefined}
-        {@const { yearly_fee: amount, from_ms: fromMs, until_ms: untilMs } = terms.announced}
-        {@const nowMs = app.node.nowMs}
+        {const { yearly_fee: amount, from_ms: fromMs, until_ms: untilMs } = $derived(terms.announced)}
+        {const nowMs = $derived(app.node.nowMs)}
         {#if nowMs <= untilMs}
           <p>
             <strong>
@@ -166,7 +166,8 @@
   {/if}
 </Card>
 {#if prepared?.transaction}
-  {@const { transaction, sheet } = prepared}
+  {const transaction = $derived(prepared.transaction)}
+  {const sheet = $derived(prepared.sheet)}
   <TransactionDialog
     explanation={{ title: transaction.title, effects: [], warnings: [], sheet }}
     {transaction}

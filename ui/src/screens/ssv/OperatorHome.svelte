@@ -26,8 +26,8 @@
   <Committees />
   {#if operator.liquidated > 0}<p>{count("ssvHome.liquidated", operator.liquidated)}</p>{/if}
   {#if announced !== undefined && node.nowMs <= announced.until_ms}
-    {@const from = when(announced.from_ms, node.nowMs)}
-    {@const until = when(announced.until_ms, node.nowMs)}
+    {const from = $derived(when(announced.from_ms, node.nowMs))}
+    {const until = $derived(when(announced.until_ms, node.nowMs))}
     <p><strong>{t("ssvSeat.announced", { amount: announced.yearly_fee, from, until })}</strong></p>
   {/if}
   <p class="row"><OwnValidatorsLink /> <a href={href({ name: "ssv-operator" })}>{t("ssvHome.manage")}</a></p>

@@ -14,7 +14,7 @@
 {#if operators.length > 0}
   <div role="group" aria-label={t("ssv.servers")}>
     {#each operators as operator (operator)}
-      {@const listedAddress = directory.get(operator)?.server ?? ""}
+      {const listedAddress = $derived(directory.get(operator)?.server ?? "")}
       <TextField
         required={listedAddress === ""}
         placeholder={listedAddress}

@@ -87,7 +87,7 @@
         }}
       />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
   {:else}
-    {@const { number, problem, unusable } = operator}
+    {const { number, problem, unusable } = $derived(operator)}
     {#if number !== null}
       <OperatorFigures {operator} />
       <!-- On a node that only runs an operator, Home already lists the committees. -->

@@ -75,7 +75,7 @@
 <Dialog title={(explanation.sheet ?? explanation).title} {onclose}>
   <div class="stack">
     {#if signing === null}
-      {@const pays = knownTransaction?.value_wei !== "0"}
+      {const pays = $derived(knownTransaction?.value_wei !== "0")}
       <Sheet
         {explanation}
         {network}

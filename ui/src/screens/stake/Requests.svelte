@@ -28,7 +28,7 @@
 
 <ul class="stack">
   {#each requests as request (request.id)}
-    {@const { id, title, stage, until_ms: untilMs, at_ms: atMs, hash } = request}
+    {const { id, title, stage, until_ms: untilMs, at_ms: atMs, hash } = $derived(request)}
     <li class="stack gap-2">
       <div class="row">
         <strong>{title}</strong>

@@ -111,7 +111,7 @@
       {/if}
       <p><HexText text={sheet.effect} /></p>
     </div>
-    <dl class:several={recipients.length > 0}>
+    <dl class={{ several: recipients.length > 0 }}>
       {#if sheet.amount === null && fee === undefined}
         {@render factRow(t("sheet.amount"), t("sheet.onlyFee"))}
       {:else if sheet.amount !== null && lead !== undefined}

@@ -189,7 +189,7 @@
         </Button>
       </div>
     {:else if step.kind === "explained"}
-      {@const bySender = step.request.proof?.kind === "sender"}
+      {const bySender = $derived(step.request.proof?.kind === "sender")}
       <Sheet
         explanation={step.reply}
         {network}

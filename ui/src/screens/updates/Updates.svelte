@@ -50,7 +50,7 @@
       {#if (updates.turn ?? null) !== null}<p>{updates.turn}</p>{/if}
       {#if updates.problem !== null}<Notice tone="warning" announced={false}><p>{updates.problem}</p></Notice>{/if}
       {#if updates.release !== null}
-        {@const installed = isInstalled(updates.state, updates.release.version)}
+        {const installed = $derived(isInstalled(updates.state, updates.release.version))}
         {#if updates.release.page === undefined}
           <Release release={updates.release} {installed} />
         {:else}

@@ -97,7 +97,9 @@
       <Table label={t("validator.title")}>
         {#snippet head()}
           {#each COLUMNS as by (by)}
-            {@const sortDirection = order.by !== by ? undefined : order.descending ? "descending" : "ascending"}
+            {const sortDirection = $derived(
+              order.by !== by ? undefined : order.descending ? "descending" : "ascending",
+            )}
             <th scope="col" aria-sort={sortDirection}>
               <button
                 type="button"

@@ -30,7 +30,7 @@
 
 <p>{t("demo.noRealEth")}</p>
 {#each others as seat (seat.number)}
-  {@const kind = seat.state === "dark" ? "start" : "stop"}
+  {const kind = $derived(seat.state === "dark" ? "start" : "stop")}
   <Button
     small
     disabled={pendingRequests.some((one) => one.operator === seat.number && one.kind === kind)}

@@ -57,7 +57,7 @@
       {t("demo.restore")}
     </Button>
   {:else if rehearsal.state !== null && needsAddress}
-    {@const { wallet } = rehearsal.state}
+    {const { wallet } = $derived(rehearsal.state)}
     <Button small onclick={() => void app.copy(wallet, t("demo.walletCopied"))}>{t("demo.copyWallet")}</Button>
   {/if}
 {/if}

@@ -50,12 +50,12 @@
     <p class="muted">{t("demo.stopText")}</p>
     <div class="buttons">
       {#each reachable as { id, name, state } (id)}
-        {@const kind = state === "running" ? "stop" : "start"}
+        {const kind = $derived(state === "running" ? "stop" : "start")}
         {@render eventButton(t(`demo.${kind}`, { name }), { name: "home" }, { kind, operator: id })}
       {/each}
     </div>
     {#if hasKeyShares && operatorToLose !== undefined}
-      {@const { id, name, seat, state } = operatorToLose}
+      {const { id, name, seat, state } = $derived(operatorToLose)}
       <h3>{t("demo.loseTitle")}</h3>
       <p class="muted">{t("demo.loseText")}</p>
       <div class="buttons">
