@@ -12,7 +12,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 env:
   # Overrides rust-toolchain.toml, so that the lints of a new compiler fail no check.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 jobs:
   tests:
     name: ${{ matrix.part }}
@@ -65,7 +65,7 @@ jobs:
           cache: other-systems
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
       - name: Build the screens
         run: npm ci && npm run build
         working-directory: ui
@@ -81,7 +81,7 @@ jobs:
   documentation:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    container: rust:1.95.0-bookworm
+    container: rust:1.100.1-bookworm
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -8,7 +8,7 @@ on:
 permissions:
   contents: read
 env:
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 jobs:
   # Without a cache, because its release builds would displace the caches of checks.yml.
   simulations:
@@ -34,7 +34,7 @@ jobs:
           - { tests: -p hearth-ssv-duties --test ssv_duties proposals, seeds: 20 }
           - { tests: -p hearth-ssv-duties --test ssv_duties heze, seeds: 200 }
     runs-on: ubuntu-24.04
-    container: rust:1.95.0-bookworm
+    container: rust:1.100.1-bookworm
     env:
       FIRST_SEED: ${{ github.run_number }}00000
     steps:

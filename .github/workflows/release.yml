@@ -13,7 +13,7 @@ permissions:
 concurrency: release-${{ github.ref }}
 env:
   # Overrides rust-toolchain.toml, so that a signer can build the same bytes later.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
   # The publisher's other values are in installers/publisher.env.
   HEARTH_REPOSITORY: https://github.com/${{ github.repository }}
 jobs:
@@ -43,7 +43,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     # A newer system would raise the glibc version that the binaries need.
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Reaps the node after the app has detached it.
       options: --init
     steps:
@@ -52,7 +52,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - run: cargo --locked xtask bundle
       - run: installers/linux/try-out.sh target/packages/hearth_*.deb
@@ -73,7 +73,7 @@ jobs:
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - run: choco install nsis --yes --no-progress
       - run: cargo --locked xtask bundle --windows
@@ -150,7 +150,7 @@ jobs:
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - run: npm ci && npm run build
         working-directory: ui
@@ -181,7 +181,7 @@ jobs:
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
@@ -236,7 +236,7 @@ jobs:
       - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - run: choco install nsis --yes --no-progress
       # For the installer's license notices.

@@ -26,7 +26,7 @@ on:
 permissions:
   contents: read
 env:
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
   # Recorded and computed vectors have no download.
   HEARTH_SKIP_MISSING_VECTORS: 1
 jobs:
@@ -34,7 +34,7 @@ jobs:
     runs-on: ${{ inputs.runner }}
     timeout-minutes: 120
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Tests make network namespaces, and wait for the end of orphaned processes. Browsers need shared memory.
       options: --privileged --init --shm-size=2g
       volumes:
@@ -55,7 +55,7 @@ jobs:
       - if: inputs.part != 'everyday'
         uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
       - name: Download the published test vectors
         run: |
           .ci/vectors "$RUNNER_TEMP/vectors"

@@ -23,7 +23,7 @@ pub(crate) fn request_access() {
         return;
     }
 
-    for address in netdev::get_interfaces().iter().flat_map(neighbor_addresses) {
+    for address in netdev::interfaces().flat_map(|interface| neighbor_addresses(&interface)) {
         if let Err(error) = connect_udp(address) {
             tracing::debug!(%error, "cannot connect to the local network");
         }

@@ -15,8 +15,7 @@ use x11rb::protocol::xproto::{
     AtomEnum, ClientMessageEvent, ConnectionExt, EventMask, ImageFormat, MapState,
 };
 use x11rb::rust_connection::RustConnection;
-use zbus::zvariant::{OwnedValue, Value};
-use zbus::{Connection, connection, interface, proxy};
+use zbus::{Connection, OwnedObjectPath, OwnedVariant, Variant, connection, interface, proxy};
 
 use crate::mouse::Mouse;
 
@@ -108,7 +107,7 @@ impl Notifications {
         summary: &str,
         _body: &str,
         _actions: Vec<String>,
-        _hints: std::collections::HashMap<String, OwnedValue>,
+        _hints: std::collections::HashMap<String, OwnedVariant>,
         _timeout: i32,
     ) -> u32 {
         let mut notes = self.0.notes.lock().expect("no test panics here");
@@ -137,10 +136,10 @@ trait Item {
     #[zbus(property(emits_changed_signal = "false"))]
     fn icon_pixmap(&self) -> zbus::Result<Pictures>;
     #[zbus(property(emits_changed_signal = "false"))]
-    fn menu(&self) -> zbus::Result<zbus::zvariant::OwnedObjectPath>;
+    fn menu(&self) -> zbus::Result<OwnedObjectPath>;
 }
 
-type Layout = (i32, std::collections::HashMap<String, OwnedValue>, Vec<OwnedValue>);
+type Layout = (i32, std::collections::HashMap<String, OwnedVariant>, Vec<OwnedVariant>);
 
 #[proxy(interface = "com.canonical.dbusmenu")]
 trait Menu {
@@ -150,7 +149,7 @@ trait Menu {
         depth: i32,
         properties: &[&str],
     ) -> zbus::Result<(u32, Layout)>;
-    fn event(&self, id: i32, event: &str, data: &Value<'_>, timestamp: u32) -> zbus::Result<()>;
+    fn event(&self, id: i32, event: &str, data: &Variant<'_>, timestamp: u32) -> zbus::Result<()>;
 }
 
 /// Running desktop.
@@ -191,13 +190,10 @@ impl Desktop {
         let bus = first_line(daemon.stdout.take());
         let state = DesktopState::default();
         let connection = connection::Builder::address(bus.as_str())
-            .and_then(|bus| bus.name(PANEL))
-            .and_then(|bus| bus.name("org.freedesktop.Notifications"))
-            .and_then(|bus| bus.serve_at("/StatusNotifierWatcher", Panel(state.clone())))
-            .and_then(|bus| {
-                bus.serve_at("/org/freedesktop/Notifications", Notifications(state.clone()))
-            })
-            .expect("names and paths are valid")
+            .name(PANEL)
+            .name("org.freedesktop.Notifications")
+            .serve_at("/StatusNotifierWatcher", Panel(state.clone()))
+            .serve_at("/org/freedesktop/Notifications", Notifications(state.clone()))
             .build()
             .await
             .expect("no other program uses the bus");
@@ -220,7 +216,7 @@ impl Desktop {
 
     async fn item(&self) -> Option<ItemProxy<'_>> {
         let name = self.state.items.lock().expect("no test panics here").last().cloned()?;
-        ItemProxy::builder(&self.connection).destination(name).ok()?.build().await.ok()
+        ItemProxy::builder(&self.connection).destination(name).build().await.ok()
     }
 
     /// Whether an app is running. A second one would pass its arguments to it and end.
@@ -248,16 +244,10 @@ impl Desktop {
         let item = self.item().await?;
         let path = item.menu().await.ok()?;
         let name = item.inner().destination().to_owned();
-        let menu = MenuProxy::builder(&self.connection)
-            .destination(name)
-            .ok()?
-            .path(path)
-            .ok()?
-            .build()
-            .await
-            .ok()?;
+        let menu =
+            MenuProxy::builder(&self.connection).destination(name).path(path).build().await.ok()?;
         let (_, (_, _, children)) = menu.get_layout(0, -1, &[]).await.ok()?;
-        let line = |child: OwnedValue| {
+        let line = |child: OwnedVariant| {
             let (id, properties, _) = Layout::try_from(child).ok()?;
             let label =
                 properties.get("label").and_then(|label| String::try_from(label.clone()).ok());
@@ -278,7 +268,7 @@ impl Desktop {
         let (menu, lines) = self.lines().await.expect("there is a menu");
         let id = lines.iter().find(|(_, line)| line == text).map(|(id, _)| *id);
         assert!(id.is_some(), "no line {text:?} in {lines:?}");
-        let response = menu.event(id.unwrap_or_default(), "clicked", &Value::from(0), 0).await;
+        let response = menu.event(id.unwrap_or_default(), "clicked", &Variant::from(0), 0).await;
         let has_ended = |error: &zbus::Error| matches!(error, zbus::Error::MethodError(name, ..) if name.as_str() == "org.freedesktop.DBus.Error.NoReply");
         assert!(response.as_ref().err().is_none_or(has_ended), "{response:?}");
     }

@@ -33,6 +33,8 @@ impl Target {
             // Only this toolchain can build the standard library.
             let mut command = Command::new("cargo");
             command.arg("+nightly").args(first).arg("-Zbuild-std=std,panic_abort,panic_unwind");
+            // The nightly toolchain has to match the library's source, which may be older.
+            command.arg("--ignore-rust-version");
             command.env_remove("RUSTUP_TOOLCHAIN").current_dir(root());
             command
         } else {

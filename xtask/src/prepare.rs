@@ -80,8 +80,8 @@ const TOOLS_OF_LINUX: &[Tool] = &[
     program(Need::System, "faketime", "faketime"),
 ];
 
-/// Oldest version of Node.js that builds the screens, as in `ui/package.json`.
-const OLDEST_NODE: (u32, u32) = (20, 19);
+/// Oldest major version of Node.js that builds the screens, as in `ui/package.json`.
+const OLDEST_NODE: u32 = 26;
 const SSH_SERVER: &str = "openssh-server";
 
 impl Tool {
@@ -158,15 +158,13 @@ fn lack_of_node(needs: &[Need]) -> Option<String> {
         Some(_) if find_program("npm").is_none() => "npm isn't installed".to_owned(),
         Some(_) => return None,
     };
-    let (major, minor) = OLDEST_NODE;
-    Some(format!("{found}. Install Node.js {major}.{minor} or newer from https://nodejs.org."))
+    Some(format!("{found}. Install Node.js {OLDEST_NODE} or newer from https://nodejs.org."))
 }
 
-/// Whether this version of Node.js, such as `v20.19.0`, builds the screens.
+/// Whether this version of Node.js, such as `v26.1.0`, builds the screens.
 fn builds_screens(version: &str) -> bool {
-    let mut numbers =
-        version.trim_start_matches('v').split('.').map_while(|number| number.parse::<u32>().ok());
-    numbers.next().zip(numbers.next()).is_some_and(|version| version >= OLDEST_NODE)
+    let major = version.trim_start_matches('v').split('.').next();
+    major.and_then(|major| major.parse::<u32>().ok()).is_some_and(|major| major >= OLDEST_NODE)
 }
 
 /// Installs tools as root on Debian. Elsewhere, returns what to do.
@@ -217,18 +215,16 @@ mod tests {
     fn node_of_debian_12_is_too_old_for_the_screens() {
         for (version, expected) in [
             ("v18.20.4", false),
-            ("v20.18.3", false),
-            ("v20.19.0", true),
-            ("v22.1.0", true),
+            ("v25.9.0", false),
+            ("v26.0.0", true),
             ("v100.0.0", true),
             ("", false),
         ] {
             assert_eq!(builds_screens(version), expected, "{version}");
         }
-        let (major, minor) = OLDEST_NODE;
         let screens = include_str!("../../ui/package.json");
         assert!(
-            screens.contains(&format!("\"node\": \">={major}.{minor}\"")),
+            screens.contains(&format!("\"node\": \">={OLDEST_NODE}\"")),
             "the screens need another one"
         );
     }

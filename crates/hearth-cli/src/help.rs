@@ -150,7 +150,7 @@ mod tests {
     #[test]
     fn only_visible_commands_get_a_man_page() {
         let folder = tempfile::tempdir().unwrap();
-        write_man_pages(&tree(), folder.path()).unwrap();
+        assert_eq!(write_man_pages(&tree(), folder.path()).unwrap(), ExitCode::SUCCESS);
 
         let page = std::fs::read_to_string(folder.path().join("hearth-backup-create.1")).unwrap();
         assert!(page.contains("hearth backup create") && page.contains(r"\-\-data\-dir"), "{page}");

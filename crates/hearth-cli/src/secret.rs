@@ -46,7 +46,8 @@ fn text(file: Option<&Path>, question: &str, instead: &str) -> anyhow::Result<Ze
 /// Asks for a line that the terminal does not show.
 #[cfg(unix)]
 fn hidden_line(question: &str) -> io::Result<String> {
-    let config = rpassword::ConfigBuilder::new().output_writer(unix::Terminal::open()?).build();
+    let mut terminal = unix::Terminal::open()?;
+    let config = rpassword::ConfigBuilder::new().output_writer(&mut terminal).build();
     rpassword::prompt_password_with_config(question, config)
 }
 

@@ -5,14 +5,14 @@ use hearth_api::deposit::DepositQueue;
 use hearth_text::text;
 use hearth_types::{DAY_MS, DutyKind, HOUR_MS, MINUTE_MS};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 use crate::output::Tone;
 
 /// Converts Unix milliseconds to the local time zone.
-fn zoned(ms: u64) -> Option<Zoned> {
+fn zoned(ms: u64) -> Option<ZonedDateTime> {
     let timestamp = Timestamp::from_millisecond(i64::try_from(ms).ok()?).ok()?;
-    Some(timestamp.to_zoned(TimeZone::system()))
+    Some(timestamp.to_zoned_datetime(TimeZone::system()))
 }
 
 /// Formats a time in the local time zone, with the date unless it's today.

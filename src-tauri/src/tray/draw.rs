@@ -175,7 +175,7 @@ mod tests {
 
     /// Pixels that are covered, in any color.
     fn shape(icon: Icon, turn: u8) -> Vec<bool> {
-        draw(icon, turn).chunks_exact(4).map(|pixel| pixel[3] > 127).collect()
+        draw(icon, turn).as_chunks().0.iter().map(|[_, _, _, alpha]| *alpha > 127).collect()
     }
 
     #[test]

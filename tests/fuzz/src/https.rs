@@ -25,7 +25,7 @@ static RUNTIME: LazyLock<Option<Runtime>> =
 
 /// TLS as in the clients of a node, without trusted certificates.
 static TLS: LazyLock<Option<Arc<ClientConfig>>> = LazyLock::new(|| {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let versions =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions().ok()?;
     Some(Arc::new(versions.with_root_certificates(RootCertStore::empty()).with_no_client_auth()))

@@ -5,7 +5,7 @@ use std::sync::{LazyLock, Mutex, PoisonError};
 
 use hearth_p2p::connection_fuzz::{QuicHost, tls};
 use rustls::Side;
-use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
+use rustls::crypto::aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256;
 use rustls::quic::{HeaderProtectionKey, PacketKey, Version};
 
 use crate::quic_frames::after_handshake;

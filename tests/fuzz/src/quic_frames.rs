@@ -13,7 +13,7 @@ use quinn_proto::{
     ClientConfig, Connection, DatagramEvent, Dir, Endpoint, ServerConfig, StreamId, TransportConfig,
 };
 use rustls::KeyLog;
-use rustls::crypto::ring::cipher_suite::TLS13_CHACHA20_POLY1305_SHA256;
+use rustls::crypto::aws_lc_rs::cipher_suite::TLS13_CHACHA20_POLY1305_SHA256;
 use rustls::crypto::tls13::OkmBlock;
 
 use crate::quic::{FRAMES_BYTES, PacketKeys, encrypted};

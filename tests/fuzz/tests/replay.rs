@@ -34,7 +34,7 @@ fn inputs_in(file: &Path) -> Vec<(String, Vec<u8>)> {
         let mut entry = archive.by_index(position).unwrap();
         let mut input = Vec::new();
         entry.read_to_end(&mut input).unwrap();
-        (entry.name().to_owned(), input)
+        (entry.name().unwrap().into_owned(), input)
     };
     (0..count).map(entry).collect()
 }

@@ -32,22 +32,24 @@ pub enum Page {
 
 /// Listens on ports 443 and 80, and writes the certificate for these names.
 pub(super) fn start(names: Vec<String>, certificate: &Path) -> Arc<Mutex<Served>> {
-    let rcgen::CertifiedKey { cert, key_pair } = rcgen::generate_simple_self_signed(names).unwrap();
+    let rcgen::CertifiedKey { cert, signing_key } =
+        rcgen::generate_simple_self_signed(names).unwrap();
     let encoded = BASE64_STANDARD.encode(cert.der());
     std::fs::write(
         certificate,
         format!("-----BEGIN CERTIFICATE-----\n{encoded}\n-----END CERTIFICATE-----\n"),
     )
     .unwrap();
-    let tls =
-        ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-            .with_safe_default_protocol_versions()
-            .unwrap()
-            .with_no_client_auth()
-            .with_single_cert(
-                vec![cert.der().clone()],
-                PrivatePkcs8KeyDer::from(key_pair.serialize_der()).into(),
-            );
+    let tls = ServerConfig::builder_with_provider(Arc::new(
+        rustls::crypto::aws_lc_rs::default_provider(),
+    ))
+    .with_safe_default_protocol_versions()
+    .unwrap()
+    .with_no_client_auth()
+    .with_single_cert(
+        vec![cert.der().clone()],
+        PrivatePkcs8KeyDer::from(signing_key.serialize_der()).into(),
+    );
     let tls = Arc::new(tls.unwrap());
 
     let served = Arc::new(Mutex::new(Served {

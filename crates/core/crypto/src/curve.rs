@@ -219,11 +219,7 @@ pub(crate) fn g2_sum(points: &[blst_p2_affine]) -> blst_p2 {
 /// Variable time, so only for public factors.
 #[allow(unsafe_code)]
 pub(crate) fn g2_multiply_sum_small(terms: &[(i128, blst_p2_affine)]) -> blst_p2 {
-    let bits = terms
-        .iter()
-        .map(|(factor, _)| i128::BITS - factor.unsigned_abs().leading_zeros())
-        .max()
-        .unwrap_or(0);
+    let bits = terms.iter().map(|(factor, _)| factor.unsigned_abs().bit_width()).max().unwrap_or(0);
     // Make every factor positive, by moving its sign to the point.
     let positive_terms: Vec<(u128, blst_p2_affine)> = terms
         .iter()

@@ -5,15 +5,14 @@
 //! Source: obol-cluster.md 5.3, 8.3; obol-p2p.md 1.2.
 
 use std::fmt;
-use std::sync::LazyLock;
 
 use hearth_types::ExecutionAddress;
 pub use hearth_types::typed::checksum_address;
 use k256::ecdsa::signature::hazmat::PrehashVerifier as _;
 use k256::ecdsa::{Signature, SigningKey, VerifyingKey};
 use rand::CryptoRng;
+use secp256k1::Message;
 use secp256k1::ecdsa::{RecoverableSignature, RecoveryId};
-use secp256k1::{Message, Secp256k1, VerifyOnly};
 use sha3::{Digest as _, Keccak256};
 use thiserror::Error;
 use zeroize::Zeroizing;
@@ -180,10 +179,6 @@ pub enum InvalidNodeSignature {
     NoKey,
 }
 
-/// The libsecp256k1 context for recovering public keys. Every consensus message needs a recovery,
-/// and this library takes two thirds of the time that `k256` does. It's never given a secret key.
-static RECOVERY: LazyLock<Secp256k1<VerifyOnly>> = LazyLock::new(Secp256k1::verification_only);
-
 /// Recovers the key that signed `digest`. The caller must compare it with the expected key.
 ///
 /// Accepts both the low and the high value of `s`, like all verifiers with recovery. So signatures
@@ -199,8 +194,10 @@ pub fn recover(digest: &[u8; 32], signature: &[u8]) -> Result<NodePublicKey, Inv
         _ => return Err(InvalidNodeSignature::RecoveryId(v)),
     };
 
+    // Every consensus message needs a recovery, and libsecp256k1 takes two thirds of the time that
+    // `k256` does. It's never given a secret key.
     let key = RecoverableSignature::from_compact(rs, recovery)
-        .and_then(|signature| RECOVERY.recover_ecdsa(Message::from_digest(*digest), &signature))
+        .and_then(|signature| signature.recover_ecdsa(Message::from_digest(*digest)))
         .map_err(|_| InvalidNodeSignature::NoKey)?;
     VerifyingKey::from_sec1_bytes(&key.serialize_uncompressed())
         .map(NodePublicKey)

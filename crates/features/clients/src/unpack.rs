@@ -38,7 +38,7 @@ pub fn unpack(file: &Path, name: &str, recipe: &Recipe, into: &Path) -> io::Resu
         let mut archive = zip::ZipArchive::new(content)?;
         for index in 0..archive.len() {
             let mut entry = archive.by_index(index)?;
-            let path = inside(entry.name())?;
+            let path = inside(&entry.name()?)?;
             if entry.is_file() {
                 unpacked.add(&path, &mut entry)?;
             }

@@ -15,7 +15,7 @@ struct AnyCertificate(Vec<SignatureScheme>);
 
 /// Builds a client configuration that accepts any server certificate.
 pub(crate) fn any_certificate() -> Result<ClientConfig, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let schemes = provider.signature_verification_algorithms.supported_schemes();
     let versions =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;

@@ -63,12 +63,10 @@ impl CertificateContent {
     fn from_root(root: &Root) -> Self {
         let keys = |role| root.keys(role).filter_map(ed25519).collect();
         let threshold = root.roles.get(&RoleType::Targets).map_or(0, |role| role.threshold.get());
-        Self {
-            roots: keys(RoleType::Root),
-            keys: keys(RoleType::Targets),
-            threshold,
-            until: root.expires,
-        }
+        // tough has its own version of jiff. A time that doesn't convert counts as expired.
+        let until =
+            Timestamp::from_nanosecond(root.expires.as_nanosecond()).unwrap_or(Timestamp::MIN);
+        Self { roots: keys(RoleType::Root), keys: keys(RoleType::Targets), threshold, until }
     }
 
     /// Builds the unsigned root file of The Update Framework for this content.
@@ -93,7 +91,7 @@ impl CertificateContent {
         }
 
         let spec_version = SPECIFICATION.to_owned();
-        let expires = self.until;
+        let expires = self.until.to_string().parse().ok()?;
         Some(Root {
             spec_version,
             consistent_snapshot: false,

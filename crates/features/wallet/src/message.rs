@@ -5,7 +5,6 @@ use hearth_api::wallet::SafeMessage;
 use hearth_shared_stake::{Decoded, Operation, SafeId, SafeTransaction, Signature, keccak};
 use hearth_types::ExecutionAddress;
 use hearth_types::typed::{PayeeAddress, checksum_address};
-use secp256k1::Secp256k1;
 use secp256k1::ecdsa::{RecoverableSignature, RecoveryId};
 use serde_json::Value;
 
@@ -99,7 +98,7 @@ impl Message {
         let recoverable = RecoverableSignature::from_compact(r_and_s, parity).ok()?;
 
         let digest = secp256k1::Message::from_digest(*self.transaction.hash().as_bytes());
-        let key = Secp256k1::verification_only().recover_ecdsa(digest, &recoverable).ok()?;
+        let key = recoverable.recover_ecdsa(digest).ok()?;
 
         // An address is the last 20 bytes of the hash of the public key.
         let [_, point @ ..] = key.serialize_uncompressed();

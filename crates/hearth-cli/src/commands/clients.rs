@@ -274,7 +274,8 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
     let (order, consent) = match command {
         None => {
             return run_node_command(async {
-                Ok(show(view(&mut node.connect().await?).await?.as_ref(), node))
+                show(view(&mut node.connect().await?).await?.as_ref(), node);
+                Ok(ExitCode::SUCCESS)
             });
         }
         Some(Command::Keep) => return Ok(keep().map(|()| ExitCode::SUCCESS)?),
@@ -344,13 +345,12 @@ async fn view(client: &mut Client) -> anyhow::Result<Option<ClientsView>> {
     Ok(client.status(StatusRequest {}).await?.node.clients)
 }
 
-fn show(view: Option<&ClientsView>, node: &NodeArguments) -> ExitCode {
+fn show(view: Option<&ClientsView>, node: &NodeArguments) {
     if node.json {
         print_json(&view);
     } else {
         output::line(view.map_or_else(|| NONE.to_owned(), text::state));
     }
-    ExitCode::SUCCESS
 }
 
 fn logs(layer: Option<Layer>, lines: u16, node: &NodeArguments) -> anyhow::Result<ExitCode> {
@@ -424,7 +424,8 @@ async fn install(
         let order = ClientsOrder::Install { options, anyway };
         let request = ChangeClientsRequest { order, confirmed: false, files: None };
         let reply = client.change_clients(request).await?;
-        return Ok(show(reply.clients.as_ref(), node));
+        show(reply.clients.as_ref(), node);
+        return Ok(ExitCode::SUCCESS);
     }
 
     let offer = client.suggest_clients(options.clone()).await?;
@@ -450,7 +451,8 @@ async fn install(
     let request = ChangeClientsRequest { order, confirmed: true, files: offer.files };
     let started = client.change_clients(request).await?.clients;
     if !waits {
-        return Ok(show(started.as_ref(), node));
+        show(started.as_ref(), node);
+        return Ok(ExitCode::SUCCESS);
     }
 
     follow_installation(&mut client, node).await
@@ -547,7 +549,7 @@ async fn change(
                 );
             }
         }
-        _ => drop(show(view.as_ref(), node)),
+        _ => show(view.as_ref(), node),
     }
 
     Ok(if order == ClientsOrder::Remove && view.is_some() {

@@ -496,7 +496,7 @@ fn tls(https: bool) -> Result<ClientConfig, Box<dyn std::error::Error>> {
     let mut config = if https {
         system_tls()?
     } else {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let versions =
             ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
         versions.with_root_certificates(rustls::RootCertStore::empty()).with_no_client_auth()

@@ -16,7 +16,7 @@ pub struct PrivateNetwork {
 ///
 /// Sends nothing. Blocks while it asks the operating system.
 pub fn private_networks() -> Vec<PrivateNetwork> {
-    let mut interfaces = netdev::get_interfaces();
+    let mut interfaces = Vec::from_iter(netdev::interfaces());
     interfaces.retain(|one| one.is_up() && !one.is_loopback() && !one.is_point_to_point());
     interfaces.sort_by_key(|interface| !interface.default);
     let networks = interfaces.iter().flat_map(|interface| &interface.ipv4);

@@ -93,8 +93,10 @@ mod tests {
 
     #[test]
     fn only_servers_on_the_internet_are_reached_through_the_proxy() {
-        let settings =
-            Matcher::builder().all("http://maya:se@cret@gate:3128").no(".office.example").build();
+        let settings = Matcher::builder()
+            .all("http://maya:se@cret@gate:3128")
+            .no(".office.example")
+            .build_lossy();
         for (url, is_proxied) in [
             ("https://releases.example/file", true),
             ("http://203.0.113.7:8080", true),

@@ -43,7 +43,7 @@ pub struct NoCertificates(rustls::Error);
 
 /// Builds a TLS configuration that trusts the system's root certificates. Blocks.
 pub fn system_tls() -> Result<ClientConfig, NoCertificates> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .and_then(BuilderVerifierExt::with_platform_verifier)

@@ -18,7 +18,7 @@ pub(crate) fn read() -> Matcher {
         .http(http)
         .https(https)
         .no(variable("NO_PROXY").unwrap_or_default())
-        .build()
+        .build_lossy()
 }
 
 /// Returns the `HTTPS_PROXY` value that makes another program use the same proxy. It can contain a
@@ -58,7 +58,7 @@ mod tests {
         for password in ["secret#1", "123#x", "a/b?c", "se@cret", "se%23cret"] {
             let settings = Matcher::builder()
                 .all(escape_password(&format!("http://maya:{password}@gate:3128")))
-                .build();
+                .build_lossy();
             let proxy = settings.intercept(&"https://releases.example".parse().unwrap()).unwrap();
             assert_eq!(proxy.uri(), "http://gate:3128/", "{password}");
             assert!(proxy.basic_auth().is_some(), "{password}");

@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use hearth_types::{MINUTE_MS, UnixMillis};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 /// If two events that are normally seconds apart are further apart than this, the computer slept.
 pub const SLEEP_THRESHOLD_MS: u64 = MINUTE_MS;
@@ -27,15 +27,15 @@ pub fn format_time_of_day(at: UnixMillis, now: UnixMillis) -> String {
     format_with_zone(&zoned(at), &zoned(now))
 }
 
-fn format_with_zone(at: &Zoned, now: &Zoned) -> String {
+fn format_with_zone(at: &ZonedDateTime, now: &ZonedDateTime) -> String {
     let format = if at.date() == now.date() { "%H:%M %Z" } else { "%-d %B, %H:%M %Z" };
     at.strftime(format).to_string()
 }
 
 /// Converts a time to this computer's time zone.
-pub fn zoned(at: UnixMillis) -> Zoned {
+pub fn zoned(at: UnixMillis) -> ZonedDateTime {
     let at = i64::try_from(at.get()).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    at.unwrap_or(Timestamp::MAX).to_zoned(TimeZone::system())
+    at.unwrap_or(Timestamp::MAX).to_zoned_datetime(TimeZone::system())
 }
 
 /// Local time minus UTC, in minutes.
@@ -49,8 +49,9 @@ mod tests {
 
     #[test]
     fn time_for_people_names_its_zone() {
-        let in_tokyo =
-            |second| Timestamp::constant(second, 0).to_zoned(TimeZone::posix("JST-9").unwrap());
+        let in_tokyo = |second| {
+            Timestamp::constant(second, 0).to_zoned_datetime(TimeZone::posix("JST-9").unwrap())
+        };
         let shown = [60, 86_400].map(|second| format_with_zone(&in_tokyo(second), &in_tokyo(0)));
         assert_eq!(shown, ["09:01 JST", "2 January, 09:00 JST"]);
     }

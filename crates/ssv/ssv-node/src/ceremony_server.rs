@@ -159,8 +159,8 @@ async fn handle_request(
 /// Builds a TLS acceptor with a newly generated self-signed certificate.
 fn self_signed_tls() -> Result<TlsAcceptor, Box<dyn std::error::Error + Send + Sync>> {
     let certified = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()])?;
-    let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(certified.key_pair.serialize_der()));
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der()));
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let config =
         ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
     let mut config =

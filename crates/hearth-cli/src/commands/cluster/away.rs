@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use hearth_api::absence::AwayRequest;
 use hearth_api::error::UiError;
-use jiff::{ToSpan, Zoned};
+use jiff::{ToSpan, ZonedDateTime};
 
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
@@ -40,13 +40,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 pub(crate) fn end_ms(time: &[String]) -> Result<Option<u64>, UiError> {
     let words: Vec<&str> = time.iter().map(String::as_str).collect();
     let unclear = "Enter a time such as 30m, 2h, until 18:00, or end.";
-    let until = end(&words, &Zoned::now()).ok_or_else(|| UiError::value_refused(unclear))?;
+    let until =
+        end(&words, &ZonedDateTime::now()).ok_or_else(|| UiError::value_refused(unclear))?;
     Ok(until.and_then(|until| u64::try_from(until.timestamp().as_millisecond()).ok()))
 }
 
 /// Works out the end time from the user's words. Returns `Some(None)` for `end`, and `None` if the
 /// words can't be parsed.
-fn end(words: &[&str], now: &Zoned) -> Option<Option<Zoned>> {
+fn end(words: &[&str], now: &ZonedDateTime) -> Option<Option<ZonedDateTime>> {
     match words {
         ["end"] => Some(None),
         ["until", time] => {
@@ -54,7 +55,7 @@ fn end(words: &[&str], now: &Zoned) -> Option<Option<Zoned>> {
             let hour = hour.parse().ok()?;
             let minute = minute.parse().ok()?;
 
-            let at = |day: &Zoned| {
+            let at = |day: &ZonedDateTime| {
                 day.with().hour(hour).minute(minute).second(0).subsec_nanosecond(0).build().ok()
             };
             // If that time has already passed today, the user means tomorrow.
@@ -86,7 +87,7 @@ mod tests {
 
     #[test]
     fn absence_has_a_length_or_an_end() {
-        let now: Zoned = "2026-03-05T14:02:30[UTC]".parse().unwrap();
+        let now: ZonedDateTime = "2026-03-05T14:02:30[UTC]".parse().unwrap();
         for (words, expected) in [
             ("30m", Some("2026-03-05T14:32")),
             ("2h", Some("2026-03-05T16:02")),

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use clap::Args;
 use hearth_files::write::create;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -69,7 +69,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 }
 
 fn default_report_path() -> PathBuf {
-    PathBuf::from(format!("hearth-report-{}.zip", Zoned::now().strftime("%Y%m%d-%H%M%S")))
+    PathBuf::from(format!("hearth-report-{}.zip", ZonedDateTime::now().strftime("%Y%m%d-%H%M%S")))
 }
 
 /// Writes the zip file with permissions for the user alone. Never overwrites an existing file.

@@ -45,7 +45,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
 /// Parses a date, and returns the start of that day in the local time zone, in Unix milliseconds.
 fn start_of_day(text: &str) -> Result<u64, String> {
-    let day = bare(text).parse::<Date>().and_then(|day| day.to_zoned(TimeZone::system()));
+    let day = bare(text).parse::<Date>().and_then(|day| day.to_zoned_datetime(TimeZone::system()));
     let start = day.ok().and_then(|start| u64::try_from(start.timestamp().as_millisecond()).ok());
     start.ok_or_else(|| "enter a date such as 2026-11-01".into())
 }

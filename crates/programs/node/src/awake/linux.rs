@@ -6,8 +6,7 @@ use std::time::Duration;
 use hearth_api::text::plain;
 use hearth_text::text;
 use zbus::fdo::DBusProxy;
-use zbus::zvariant::OwnedFd;
-use zbus::{Connection, Error};
+use zbus::{Connection, Error, OwnedFd};
 
 const NAME: &str = "Hearth";
 const APP: &str = "org.hearth.app";
@@ -140,7 +139,7 @@ mod tests {
         }
 
         fn builder(&self) -> connection::Builder<'_> {
-            connection::Builder::address(self.address.as_str()).unwrap()
+            connection::Builder::address(self.address.as_str())
         }
     }
 
@@ -196,23 +195,15 @@ mod tests {
             };
             let locks = Arc::new(Mutex::new(Vec::new()));
             let systemd = Systemd { locks: Arc::clone(&locks), allows_sleep };
-            let service = bus.builder().name("org.freedesktop.login1").unwrap();
-            let _service = service
-                .serve_at("/org/freedesktop/login1", systemd)
-                .unwrap()
-                .build()
-                .await
-                .unwrap();
+            let service = bus.builder().name("org.freedesktop.login1");
+            let _service =
+                service.serve_at("/org/freedesktop/login1", systemd).build().await.unwrap();
             let mut desktop = bus.builder();
             if has_desktop {
-                desktop = desktop.name("org.gnome.SessionManager").unwrap();
+                desktop = desktop.name("org.gnome.SessionManager");
             }
-            let _desktop = desktop
-                .serve_at("/org/gnome/SessionManager", Gnome)
-                .unwrap()
-                .build()
-                .await
-                .unwrap();
+            let _desktop =
+                desktop.serve_at("/org/gnome/SessionManager", Gnome).build().await.unwrap();
 
             let taken =
                 acquire_locks(bus.builder().build().await, bus.builder().build().await).await;

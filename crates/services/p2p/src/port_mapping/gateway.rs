@@ -21,7 +21,7 @@ pub(crate) struct GatewaySearch {
 
 impl Default for GatewaySearch {
     fn default() -> Self {
-        let ipv6 = || ipv6_route(netdev::get_interfaces());
+        let ipv6 = || ipv6_route(netdev::interfaces().collect());
         Self { search: Search::default(), gateway: Box::new(default_gateway), ipv6: Box::new(ipv6) }
     }
 }
@@ -37,7 +37,7 @@ pub(crate) struct Ipv6Route {
 
 /// Returns the default gateway of the operating system.
 fn default_gateway() -> Option<IpAddr> {
-    let gateway = netdev::get_default_gateway().ok()?;
+    let gateway = netdev::default_gateway().ok()?;
     gateway.ipv4.first().map(|ip| IpAddr::V4(*ip))
 }
 

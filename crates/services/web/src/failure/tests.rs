@@ -77,9 +77,11 @@ fn causes_on_this_computer_are_told_from_those_of_the_server() {
 
 /// Status of a request while this proxy is set, or the text of its failure.
 async fn get(url: &str, access: Access, proxy: SocketAddr) -> Result<u16, String> {
-    let settings = move || Matcher::builder().all(format!("http://maya:secret@{proxy}")).build();
-    let tls =
-        ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let settings =
+        move || Matcher::builder().all(format!("http://maya:secret@{proxy}")).build_lossy();
+    let tls = ClientConfig::builder_with_provider(Arc::new(
+        rustls::crypto::aws_lc_rs::default_provider(),
+    ));
     let tls = tls
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -270,15 +270,15 @@ fn all_operators_get_the_same_cluster_in_any_message_order() {
         }
         assert_eq!(first.deposits.len(), 2);
         let root = SigningRoot::new([3; 32]);
-        for validator in 0..validators {
+        assert_eq!(lock.lock().validators.len(), validators);
+        for (validator, locked) in lock.lock().validators.iter().enumerate() {
             let partials: Vec<_> = [3, 0, 2]
                 .map(|at| {
                     (operator(at).share(), world.files[&operator(at)].shares[validator].sign(&root))
                 })
                 .to_vec();
             let group_signature = hearth_crypto::threshold::recombine(&partials).unwrap();
-            let group: [u8; 48] =
-                lock.lock().validators[validator].public_key.clone().try_into().unwrap();
+            let group: [u8; 48] = locked.public_key.clone().try_into().unwrap();
             assert!(
                 group_signature.verify(&PublicKey::from_bytes(&group).unwrap(), &root),
                 "seed {seed}"
