@@ -10,6 +10,8 @@ mod draw;
 mod model;
 mod nodes;
 mod notifiers;
+#[cfg(target_os = "linux")]
+mod panel;
 mod practice;
 mod server;
 
@@ -96,7 +98,10 @@ pub(crate) fn show(app: &AppHandle) {
     }
 }
 
-fn build(app: &AppHandle, model: &TrayModel) -> tauri::Result<()> {
+fn build(app: &AppHandle, model: &TrayModel) -> anyhow::Result<()> {
+    #[cfg(target_os = "linux")]
+    panel::check()?;
+
     let tray = TrayIconBuilder::with_id(TRAY_ID)
         .icon(icon_image(model))
         .tooltip(&model.tooltip)
