@@ -269,7 +269,7 @@ impl Desktop {
         let id = lines.iter().find(|(_, line)| line == text).map(|(id, _)| *id);
         assert!(id.is_some(), "no line {text:?} in {lines:?}");
         let response = menu.event(id.unwrap_or_default(), "clicked", &Variant::from(0), 0).await;
-        let has_ended = |error: &zbus::Error| matches!(error, zbus::Error::MethodError(name, ..) if name.as_str() == "org.freedesktop.DBus.Error.NoReply");
+        let has_ended = |error: &zbus::Error| matches!(error, zbus::Error::FDO(reply) if matches!(**reply, zbus::fdo::Error::NoReply(_)));
         assert!(response.as_ref().err().is_none_or(has_ended), "{response:?}");
     }
 

@@ -10,8 +10,9 @@ use std::process::Command;
 /// Panics if it does not build.
 pub fn program() -> PathBuf {
     let own = std::env::current_exe().expect("a running test has a path");
+    let build = own.ancestors().find(|folder| folder.ends_with("build"));
     let program =
-        own.ancestors().nth(2).expect("a test is in target/<profile>/deps").join("examples/soak");
+        build.expect("a test is in target/<profile>/build").with_file_name("examples/soak");
     if std::env::var_os("HEARTH_PROGRAM").is_some() && program.exists() {
         return program;
     }

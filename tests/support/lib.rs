@@ -69,7 +69,7 @@ pub fn hearth() -> PathBuf {
 
 /// Folder with the programs of the same build as `program`, and the profile of that build.
 fn build_of(program: &Path) -> Option<(&Path, &str)> {
-    let folder = program.ancestors().skip(1).find(|folder| folder.join("deps").is_dir())?;
+    let folder = program.ancestors().skip(1).find(|folder| folder.join("build").is_dir())?;
     let name = folder.file_name()?.to_str()?;
     Some((folder, if name == "debug" { "dev" } else { name }))
 }
@@ -481,8 +481,8 @@ mod tests {
         let target = tempfile::tempdir().unwrap();
         for (folder, profile) in [("debug", "dev"), ("release", "release")] {
             let folder = target.path().join(folder);
-            std::fs::create_dir_all(folder.join("deps")).unwrap();
-            for program in ["deps/waiting-1a2b", "unknown-peers-bench"] {
+            std::fs::create_dir_all(folder.join("build")).unwrap();
+            for program in ["build/hearth-tests/1a2b/out/waiting-1a2b", "unknown-peers-bench"] {
                 assert_eq!(
                     build_of(&folder.join(program)),
                     Some((folder.as_path(), profile)),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use hearth_api::text::plain;
 use hearth_text::text;
 use zbus::fdo::DBusProxy;
-use zbus::{Connection, Error, OwnedFd};
+use zbus::{Connection, DBusError, Error, OwnedFd};
 
 const NAME: &str = "Hearth";
 const APP: &str = "org.hearth.app";
@@ -97,6 +97,7 @@ async fn inhibit_with_desktop(bus: Connection) -> zbus::Result<Connection> {
 fn describe_error(error: &Error) -> String {
     let text = match error {
         Error::MethodError(_, Some(text), _) => text.clone(),
+        Error::FDO(reply) if let Some(text) = reply.description() => text.to_owned(),
         other => other.to_string(),
     };
     plain(text.trim_end_matches('.'), MAX_REASON_BYTES)
