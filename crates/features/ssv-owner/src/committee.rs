@@ -149,6 +149,13 @@ impl CommitteeService {
 
         self.update().await?;
 
+        // A friend's report can change the operators just before a request arrives. Nothing is due
+        // until the chain has been read again, so wait for that instead of refusing.
+        let is_read_stale = self.driver.lock().await.is_read_stale;
+        if is_read_stale {
+            let _late = timeout(MAX_WAIT, self.read_chain(LoadQueue::IfDue)).await;
+        }
+
         // These requests can discard the plan's validator keys. Read the chain and the deposit
         // queue afresh first, so that the checklist knows about any deposit for those keys.
         let gives_up_keys =

@@ -199,6 +199,22 @@ async fn refresh_during_a_read_gets_a_later_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn request_waits_for_a_new_read_if_the_operators_have_just_changed() {
+    let world = World::new();
+    world.request(plan()).await.unwrap();
+    let node = world.restart().await.unwrap();
+    // Like a friend's report, this changes the operators without reading the chain.
+    let choose = Choose { professionals: professionals().await };
+    node.driver.lock().await.perform(choose).await.unwrap();
+    assert_eq!(node.update().await.unwrap().unwrap().due, None);
+
+    let reply = node.respond(Begin { operators: Vec::new() }).await;
+    let refusal = reply.unwrap_err().remedy;
+    assert!(refusal.contains("have changed"), "{refusal}");
+    assert_eq!(node.show().await.unwrap().unwrap().due, Some(Action::Begin));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn client_without_old_events_opens_the_step_of_the_clients() {
     let world = World::new();
     world.contract.lock().unwrap().pruned_before = u64::MAX;
