@@ -151,10 +151,8 @@ impl CommitteeService {
 
         // A friend's report can change the operators just before a request arrives. Nothing is due
         // until the chain has been read again, so wait for that instead of refusing.
-        let is_read_stale = self.driver.lock().await.is_read_stale;
-        if is_read_stale {
-            let _late = timeout(MAX_WAIT, self.read_chain(LoadQueue::IfDue)).await;
-        }
+        let renewal = Box::pin(self.reader.renew_if_stale(self.question.subscribe()));
+        let _late = timeout(MAX_WAIT, renewal).await;
 
         // These requests can discard the plan's validator keys. Read the chain and the deposit
         // queue afresh first, so that the checklist knows about any deposit for those keys.

@@ -50,8 +50,6 @@ pub(super) struct Driver {
     failure: Option<String>,
     /// What the plan needs to know from the chain.
     pub(super) question: Option<Question>,
-    /// Whether the latest update found that the plan has changed since the chain was read.
-    pub(super) is_read_stale: bool,
     /// The seats from the previous update, whose QR codes can be reused.
     shown_seats: Vec<CommitteeSeat>,
     /// The seats from the last update that had a current read of the chain. While the next read is
@@ -73,7 +71,6 @@ impl Driver {
             ceremony: JoinSet::new(),
             failure: None,
             question: None,
-            is_read_stale: false,
             shown_seats: Vec::new(),
             read_seats: Vec::new(),
         }
@@ -92,7 +89,6 @@ impl Driver {
 
         let link_error = self.link.adjust(&self.host, &plan).await.err();
         let facts = self.facts(&plan).await?;
-        self.is_read_stale = matches!(facts.chain, ChainRead::Stale);
         let plan = advanced(plan, &facts);
         if !plan.needs_link() {
             self.link.remove().await?;

@@ -132,6 +132,21 @@ impl ChainReader {
         self.latest.send_replace(Some(Answer { question, chain, own_seat }));
     }
 
+    /// Replaces an answer that's stale for the newest question. Safe to drop.
+    pub(super) async fn renew_if_stale(&self, questions: watch::Receiver<Option<Question>>) {
+        let is_stale = || {
+            let question = questions.borrow().clone();
+            question.is_some_and(|it| matches!(self.answer(&it, false).0, ChainRead::Stale))
+        };
+        if is_stale() {
+            // The read that's in progress may already answer it.
+            drop(self.turn.lock().await);
+        }
+        if is_stale() {
+            self.read(questions, LoadQueue::IfDue).await;
+        }
+    }
+
     /// Makes the next read load the deposit queue.
     pub(super) fn want_queue(&self) {
         self.queue_requests.fetch_add(1, Ordering::Relaxed);
