@@ -52,8 +52,13 @@ impl NodeKey {
     /// Decodes a key file: 64 hex digits in upper or lower case, without `0x`. Surrounding white
     /// space is ignored.
     pub fn from_hex(text: &str) -> Result<Self, InvalidNodeKey> {
+        let digits = text.trim();
+        if !hex::check_raw(digits) {
+            return Err(InvalidNodeKey::Hex);
+        }
+
         let mut bytes = Zeroizing::new([0; 32]);
-        hex::decode_to_slice(text.trim(), bytes.as_mut_slice()).map_err(|_| InvalidNodeKey::Hex)?;
+        hex::decode_to_slice(digits, bytes.as_mut_slice()).map_err(|_| InvalidNodeKey::Hex)?;
         Self::from_bytes(&bytes)
     }
 
@@ -204,10 +209,7 @@ pub fn recover(digest: &[u8; 32], signature: &[u8]) -> Result<NodePublicKey, Inv
         .map_err(|_| InvalidNodeSignature::NoKey)
 }
 
-/// Whether `key` signed `digest`. The signature is `r ‖ s`, as in an ENR. Both values of `s` are
-/// accepted.
-///
-/// Source: obol-cluster.md 8.2.
+/// Whether `key` signed `digest`. The signature is `r ‖ s`. Both values of `s` are accepted.
 pub fn verify_compact(key: &NodePublicKey, digest: &[u8; 32], rs: &[u8; 64]) -> bool {
     Signature::from_slice(rs)
         .is_ok_and(|signature| key.0.verify_prehash(digest, &signature.normalize_s()).is_ok())

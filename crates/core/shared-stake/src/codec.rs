@@ -25,7 +25,7 @@ pub(crate) fn decode<T: Codec>(mut bytes: &[u8]) -> Option<T> {
 
 /// Encodes a value as hex after `mark`, a prefix that says what kind of value it is.
 pub(crate) fn to_text(mark: &str, value: &impl Codec) -> String {
-    format!("{mark}{}", const_hex::encode(encode(value)))
+    format!("{mark}{}", hex::encode(encode(value)))
 }
 
 /// Decodes the value after each `mark` in a pasted message. Line breaks and the `>` of quoted lines
@@ -40,7 +40,7 @@ pub(crate) fn find_all<T: Codec>(mark: &str, message: &str) -> Vec<T> {
 fn read_leading_hex<T: Codec>(text: &str) -> Option<T> {
     let digit_count = text.bytes().take_while(u8::is_ascii_hexdigit).count();
     let digits = text.get(..digit_count - digit_count % 2)?;
-    let bytes = const_hex::decode(digits).ok()?;
+    let bytes = hex::decode(digits).ok()?;
     T::read(&mut bytes.as_slice())
 }
 
@@ -56,8 +56,7 @@ macro_rules! serde_as_text {
         impl<'de> serde::Deserialize<'de> for $name {
             fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 let text = <String as serde::Deserialize>::deserialize(deserializer)?;
-                let bytes =
-                    text.strip_prefix($mark).and_then(|digits| const_hex::decode(digits).ok());
+                let bytes = text.strip_prefix($mark).and_then(|digits| hex::decode(digits).ok());
                 let value = bytes.and_then(|bytes| $crate::codec::decode(&bytes));
                 value
                     .ok_or_else(|| serde::de::Error::custom(concat!("invalid ", stringify!($name))))

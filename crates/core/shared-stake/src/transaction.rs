@@ -141,7 +141,7 @@ impl SafeTransaction {
             "message": {
                 "to": checksum_address(&self.to),
                 "value": self.value_wei.to_string(),
-                "data": const_hex::encode_prefixed(&self.data),
+                "data": hex::encode_prefixed(&self.data),
                 "operation": self.operation.number(),
                 "safeTxGas": "0",
                 "baseGas": "0",
@@ -235,7 +235,7 @@ impl FromStr for Signature {
     type Err = HexError;
 
     fn from_str(text: &str) -> Result<Self, HexError> {
-        const_hex::decode_to_array(text.trim())
+        hex::decode_to_array(text.trim())
             .ok()
             .and_then(Self::new)
             .ok_or(HexError { expected_bytes: 65 })

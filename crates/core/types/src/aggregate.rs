@@ -12,7 +12,7 @@ use crate::Size::Of;
 use crate::block::{ATTESTATION, GLOAS_ATTESTATION};
 use crate::{
     AttestationData, ChainSpec, CommitteeIndex, Preset, Root, Shape, ShapeError, SignatureBytes,
-    Slot, ValidatorIndex,
+    Slot, ValidatorIndex, decode_prefixed_hex,
 };
 
 /// An SSZ-encoded bitlist or bitvector that says who took part in an aggregate. In JSON, it's hex
@@ -41,8 +41,8 @@ impl Serialize for Voters {
 impl<'de> Deserialize<'de> for Voters {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = std::borrow::Cow::<'de, str>::deserialize(deserializer)?;
-        let digits = text.strip_prefix("0x").and_then(|digits| hex::decode(digits).ok());
-        digits.map(Self).ok_or_else(|| serde::de::Error::custom("bits are not 0x and hex digits"))
+        let bytes = decode_prefixed_hex(&text);
+        bytes.map(Self).ok_or_else(|| serde::de::Error::custom("bits are not 0x and hex digits"))
     }
 }
 

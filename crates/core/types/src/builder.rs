@@ -108,7 +108,7 @@ mod hex_bytes {
         deserializer: D,
     ) -> Result<Vec<u8>, D::Error> {
         let text = String::deserialize(deserializer)?;
-        hex::decode(text.strip_prefix("0x").unwrap_or(&text)).map_err(D::Error::custom)
+        hex::decode(text).map_err(D::Error::custom)
     }
 }
 

@@ -14,6 +14,11 @@ pub struct HexError {
     pub expected_bytes: usize,
 }
 
+/// Decodes `0x` and any number of bytes in hex. `hex::decode` alone treats the prefix as optional.
+pub fn decode_prefixed_hex(text: &str) -> Option<Vec<u8>> {
+    if text.starts_with("0x") { hex::decode(text).ok() } else { None }
+}
+
 /// Defines a newtype around `[u8; $len]`, with hex text, serde, SSZ and tree hashing.
 macro_rules! byte_string {
     ($(#[$doc:meta])* $name:ident, $len:literal) => {
@@ -35,7 +40,7 @@ macro_rules! byte_string {
 
         impl std::fmt::Display for $name {
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str(const_hex::Buffer::<$len, true>::new().format(&self.0))
+                f.write_str(hex::Buffer::<$len, true>::new().format(&self.0))
             }
         }
 
@@ -49,7 +54,7 @@ macro_rules! byte_string {
             type Err = HexError;
             fn from_str(text: &str) -> Result<Self, HexError> {
                 let mut bytes = [0; $len];
-                if !text.starts_with("0x") || const_hex::decode_to_slice(text, &mut bytes).is_err() {
+                if !text.starts_with("0x") || hex::decode_to_slice(text, &mut bytes).is_err() {
                     return Err(HexError { expected_bytes: $len });
                 }
                 Ok(Self(bytes))

@@ -60,7 +60,7 @@ pub use builder::{
 };
 pub use bytes::{
     BlockHash, ClusterId, Domain, ExecutionAddress, ForkVersion, HexError, LockHash, LogTopic,
-    Root, SignatureBytes, SigningRoot, ValidatorPubkey,
+    Root, SignatureBytes, SigningRoot, ValidatorPubkey, decode_prefixed_hex,
 };
 pub use clients::{
     BeaconClients, CONSENSUS_CLIENTS, EXECUTION_CLIENTS, MAX_MANAGED_CLIENTS,

@@ -19,7 +19,7 @@ pub(crate) fn checksum_of(list: &[u8], name: &str) -> Result<String, BadList> {
     let mut hashes = entries.filter(|(_, listed)| *listed == name).map(|(hash, _)| hash);
 
     let first = hashes.next().ok_or(BadList::NoEntry)?;
-    let is_sha256 = hex::decode_to_slice(first, &mut [0; 32]).is_ok();
+    let is_sha256 = first.len() == 64 && hex::check_raw(first);
     if is_sha256 && hashes.all(|other| other.eq_ignore_ascii_case(first)) {
         Ok(first.to_ascii_lowercase())
     } else {

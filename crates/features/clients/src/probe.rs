@@ -63,11 +63,7 @@ fn number(data: &Value, pointer: &str) -> Option<u64> {
 
 fn root(data: &Value, name: &str) -> Option<Root> {
     // Providers that run checkpointz leave out the `0x` prefix.
-    hex::decode(data.get(name)?.as_str()?.trim_start_matches("0x"))
-        .ok()?
-        .try_into()
-        .ok()
-        .map(Root::new)
+    hex::decode(data.get(name)?.as_str()?).ok()?.try_into().ok().map(Root::new)
 }
 
 impl Prober {

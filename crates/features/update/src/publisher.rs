@@ -92,9 +92,7 @@ pub fn repository_to_check() -> Option<Repository> {
 
 /// Parses a public key from 64 hexadecimal digits. `None` if they aren't a valid key.
 pub fn public_key(digits: &str) -> Option<VerifyingKey> {
-    let mut bytes = [0; 32];
-    hex::decode_to_slice(digits.trim(), &mut bytes).ok()?;
-    VerifyingKey::from_bytes(&bytes).ok()
+    VerifyingKey::from_bytes(&hex::decode_to_array(digits.trim()).ok()?).ok()
 }
 
 #[cfg(test)]

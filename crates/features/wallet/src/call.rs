@@ -52,10 +52,12 @@ impl Call {
         let address = |text: &str, field| {
             text.parse().ok().and_then(&check_address).ok_or(WalletError::Field(field))
         };
-        let parts: Result<Vec<_>, _> =
-            transaction.parts.iter().map(|part| hex::decode(&part.digits)).collect();
+        // The wallet gets the parts joined, so none may have a prefix of its own.
+        let decode = |digits| if hex::check_raw(digits) { hex::decode(digits).ok() } else { None };
+        let parts: Option<Vec<_>> =
+            transaction.parts.iter().map(|part| decode(&part.digits)).collect();
         Ok(Self {
-            data: parts.map_err(|_| WalletError::Field("data"))?.concat(),
+            data: parts.ok_or(WalletError::Field("data"))?.concat(),
             from: transaction.from.as_deref().map(|from| address(from, "sender")).transpose()?,
             to: address(&transaction.to, "contract")?,
             value_wei: transaction.value_wei,

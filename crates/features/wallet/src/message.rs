@@ -3,8 +3,8 @@
 
 use hearth_api::wallet::SafeMessage;
 use hearth_shared_stake::{Decoded, Operation, SafeId, SafeTransaction, Signature, keccak};
-use hearth_types::ExecutionAddress;
 use hearth_types::typed::{PayeeAddress, checksum_address};
+use hearth_types::{ExecutionAddress, decode_prefixed_hex};
 use secp256k1::ecdsa::{RecoverableSignature, RecoveryId};
 use serde_json::Value;
 
@@ -44,12 +44,11 @@ impl Message {
         let address = |text: &str, field| {
             text.parse().ok().and_then(&check_address).ok_or(WalletError::Field(field))
         };
-        let data = message.data.strip_prefix("0x").and_then(|digits| hex::decode(digits).ok());
         let transaction = SafeTransaction {
             safe: SafeId { chain_id: message.chain_id, address: address(&message.safe, "Safe")? },
             to: address(&message.to, "contract")?,
             value_wei: message.value_wei,
-            data: data.ok_or(WalletError::Field("data"))?,
+            data: decode_prefixed_hex(&message.data).ok_or(WalletError::Field("data"))?,
             operation: Operation::from_number(message.operation)
                 .ok_or(WalletError::Field("operation"))?,
             nonce: message.nonce.parse().map_err(|_| WalletError::Field("nonce"))?,

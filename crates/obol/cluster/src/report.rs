@@ -18,7 +18,9 @@ use hearth_obol::month::{DAY_HOURS, Month, date_of};
 use hearth_obol::wire::notes::{ExportedNote, Note, Notes};
 use hearth_obol::wire::seen_note::{SEEN_NOTE, seen_day};
 use hearth_text::text;
-use hearth_types::{Network, OperatorIndex, ShareIndex, UnixMillis, operators_needed};
+use hearth_types::{
+    Network, OperatorIndex, ShareIndex, UnixMillis, decode_prefixed_hex, operators_needed,
+};
 use thiserror::Error;
 
 use crate::verify::{ClusterFileError, VerifyOptions};
@@ -171,7 +173,7 @@ fn is_used(note: &Note, month: Month) -> bool {
 
 /// Name of a note, such as "operator 2, 12 November 2026".
 fn note_name(note: &ReportNote) -> String {
-    let day = match bytes(&note.subject) {
+    let day = match decode_prefixed_hex(&note.subject) {
         Some(subject) if note.kind == SEEN_NOTE => seen_day(&subject),
         _ => None,
     };
@@ -200,17 +202,13 @@ fn exported(note: &ReportNote) -> Option<ExportedNote> {
         author: ShareIndex::new(note.operator)?.operator(),
         note: Note {
             kind: note.kind.clone(),
-            subject: bytes(&note.subject)?,
+            subject: decode_prefixed_hex(&note.subject)?,
             at: note.at_ms,
             until: note.until_ms,
-            body: bytes(&note.body)?,
+            body: decode_prefixed_hex(&note.body)?,
         },
-        signature: bytes(&note.signature)?,
+        signature: decode_prefixed_hex(&note.signature)?,
     })
-}
-
-fn bytes(text: &str) -> Option<Vec<u8>> {
-    hex::decode(text.strip_prefix("0x")?).ok()
 }
 
 fn report_view(report: &MonthlyReport, cluster: &ClusterSize) -> MonthReport {

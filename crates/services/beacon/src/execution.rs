@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use hearth_types::{
     BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, ExecutionBlock, LogTopic,
-    Root, UnixMillis, Wei,
+    Root, UnixMillis, Wei, decode_prefixed_hex,
 };
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -149,7 +149,7 @@ impl ExecutionClient {
         let params = json!([WireCall::new(call), block_tag(block)]);
         match self.send_with_rate_limit_retries::<String>(CALL, &params, TIMEOUT).await? {
             Ok(result) => result
-                .and_then(|result| parse_hex_bytes(&result))
+                .and_then(|result| decode_prefixed_hex(&result))
                 .map(CallOutcome::Returned)
                 .ok_or_else(|| self.malformed(CALL, "the result of the call is not hex")),
             Err(rpc_error) if rpc_error.is_revert() => {
@@ -198,7 +198,7 @@ impl ExecutionClient {
     ) -> Result<Vec<u8>, BeaconError> {
         let code =
             self.request::<String>(CODE, &json!([address, block_tag(block)]), TIMEOUT).await?;
-        code.and_then(|code| parse_hex_bytes(&code))
+        code.and_then(|code| decode_prefixed_hex(&code))
             .ok_or_else(|| self.malformed(CODE, "the code is not hex"))
     }
 
@@ -229,7 +229,7 @@ impl ExecutionClient {
 
     async fn request_storage(&self, params: &Value) -> Result<[u8; 32], BeaconError> {
         let word = self.request::<String>(STORAGE, params, TIMEOUT).await?;
-        word.and_then(|word| parse_hex_bytes(&word)?.try_into().ok())
+        word.and_then(|word| decode_prefixed_hex(&word)?.try_into().ok())
             .ok_or_else(|| self.malformed(STORAGE, "the value isn't a 32-byte word"))
     }
 
@@ -291,7 +291,9 @@ impl ExecutionClient {
         let params = json!([block_tag(Some(block)), TRANSACTION_HASHES]);
         let header = self.request::<Value>(BLOCK, &params, TIMEOUT).await?;
         header
-            .and_then(|header| parse_hex_bytes(header.get("logsBloom")?.as_str()?)?.try_into().ok())
+            .and_then(|header| {
+                decode_prefixed_hex(header.get("logsBloom")?.as_str()?)?.try_into().ok()
+            })
             .ok_or_else(|| self.malformed(BLOCK, "the Bloom filter of the block is missing"))
     }
 
@@ -317,7 +319,7 @@ impl ExecutionClient {
         let digits = hex::encode(contract.as_bytes());
         transactions.retain(|tx| tx.to == Some(*contract) || tx.input.contains(&digits));
         transactions.sort_by_key(|tx| tx.to != Some(*contract));
-        Ok(transactions.iter().filter_map(|tx| parse_hex_bytes(&tx.input)).collect())
+        Ok(transactions.iter().filter_map(|tx| decode_prefixed_hex(&tx.input)).collect())
     }
 
     fn decode_logs(&self, logs: Option<Vec<WireLog>>) -> Result<Vec<ContractLog>, BeaconError> {
@@ -437,7 +439,7 @@ pub(crate) fn read_any(body: &[u8]) -> Option<Problem> {
     let logs = logs.and_then(|reply| reply.result).unwrap_or_default();
     let _logs: Vec<Option<ContractLog>> = logs.into_iter().map(WireLog::read).collect();
     let Reply { result, error } = serde_json::from_slice::<Reply<String>>(body).ok()?;
-    let _values = result.map(|text| (parse_hex_number(&text), parse_hex_bytes(&text)));
+    let _values = result.map(|text| (parse_hex_number(&text), decode_prefixed_hex(&text)));
     let rpc_error = error?;
     let _reason = rpc_error.is_revert().then(|| rpc_error.revert_reason());
     Some(Problem::Call { code: rpc_error.code, message: short(&rpc_error.message) })
@@ -450,10 +452,6 @@ fn block_tag(block: Option<u64>) -> String {
 
 fn parse_hex_number(text: &str) -> Option<u64> {
     u64::from_str_radix(text.strip_prefix("0x")?, 16).ok()
-}
-
-fn parse_hex_bytes(text: &str) -> Option<Vec<u8>> {
-    hex::decode(text.strip_prefix("0x")?).ok()
 }
 
 #[derive(Deserialize)]
@@ -556,7 +554,7 @@ impl WireLog {
             },
             index: parse_hex_number(&self.log_index)?,
             contract: self.address,
-            data: parse_hex_bytes(&self.data)?,
+            data: decode_prefixed_hex(&self.data)?,
             topics: self.topics,
         })
     }

@@ -434,7 +434,7 @@ fn hex_bytes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::E
     if digits.len() > 2 * MAX_BIT_BYTES {
         return Err(D::Error::custom("more bits than a slot has validators"));
     }
-    hex::decode(digits).map_err(D::Error::custom)
+    hex::decode(text.as_bytes()).map_err(D::Error::custom)
 }
 
 /// Parses a number that may be a JSON number or a quoted string.

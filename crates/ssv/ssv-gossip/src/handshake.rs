@@ -56,11 +56,10 @@ impl NodeInfo {
             envelope.payload_and_signing_key(DOMAIN.to_owned(), PAYLOAD_TYPE).ok()?;
 
         let Payload { entries } = serde_json::from_slice(payload).ok()?;
-        let domain = hex::FromHex::from_hex(entries.get(1)?.strip_prefix("0x")?).ok()?;
+        let domain = entries.get(1).filter(|text| text.starts_with("0x"))?;
+        let domain = hex::decode_to_array(domain).ok()?;
         let metadata: Metadata = serde_json::from_str(entries.get(2)?).ok()?;
-        let subnets = Subnets::from_bytes(
-            hex::FromHex::from_hex(metadata.subnets.trim_start_matches("0x")).ok()?,
-        );
+        let subnets = Subnets::from_bytes(hex::decode_to_array(&metadata.subnets).ok()?);
         Some(Self { peer: key.to_peer_id(), domain, subnets })
     }
 }

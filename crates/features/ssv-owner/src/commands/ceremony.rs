@@ -108,8 +108,7 @@ pub fn read_proofs(path: &Path) -> Result<Vec<Proofs>, SsvError> {
 
 /// Parses a 65-byte signature from the hex that a wallet displays.
 pub fn parse_signature(text: &str) -> Result<Vec<u8>, SsvError> {
-    let text = bare(text);
-    let signature = hex::decode(text.strip_prefix("0x").unwrap_or(text)).ok();
+    let signature = hex::decode(bare(text)).ok();
     signature.filter(|signature| signature.len() == 65).ok_or(SsvError::Signature)
 }
 

@@ -309,7 +309,7 @@ fn read_deposits(keyshares: &Path) -> Option<FundsByValidator> {
         serde_json::from_slice::<Vec<Entry>>(&json).ok()?
     {
         let validator = format!("0x{}", pubkey.trim_start_matches("0x")).parse().ok()?;
-        let credentials = hex::decode(withdrawal_credentials.trim_start_matches("0x")).ok()?;
+        let credentials = hex::decode(withdrawal_credentials).ok()?;
         let funds = all.entry(validator).or_default();
         funds.add(amount, *credentials.first()? == COMPOUNDING_PREFIX);
         funds.is_lidos |= has_vault(&credentials);

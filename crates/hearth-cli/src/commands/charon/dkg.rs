@@ -220,10 +220,7 @@ fn print_result(config: &DkgConfig, result: &DkgResult) {
         result.number, result.lock_hash
     ));
     for validator in &result.validators {
-        output::line(format!(
-            "  0x{}",
-            validator.iter().map(|byte| format!("{byte:02x}")).collect::<String>()
-        ));
+        output::line(format!("  0x{}", hex::encode(validator)));
     }
     output::line(format!(
         "\nCluster words\n{}\n",

@@ -348,10 +348,9 @@ fn print_result(plan: &ChangePlan, result: &DkgResult, old: &Path, new: &Path) {
     ));
 
     let old = swap.as_ref().map_or(old, |swap| &swap.archive).display();
-    let hex = |key: &[u8; 48]| key.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     // Any added validators come after those of the old cluster lock.
     let new = result.validators.iter().skip(plan.lock().validators().len());
-    let new: String = new.map(|key| format!("\n   0x{}", hex(key))).collect();
+    let new: String = new.map(|key| format!("\n   0x{}", hex::encode(key))).collect();
     output::line(match plan.shares_to_destroy() {
         // The existing key shares stay the same, so the change has only added validators.
         0 => format!(

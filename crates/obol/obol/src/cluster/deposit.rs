@@ -277,7 +277,7 @@ struct RawEntry {
 
 impl RawEntry {
     fn into_deposit(self, network: &Network) -> Result<Deposit, DepositFileError> {
-        let bytes = |field, text: &str| decode_hex(text).map_err(|_| ParseError::Bytes(field));
+        let bytes = |field, text: &str| hex::decode(text).map_err(|_| ParseError::Bytes(field));
 
         if bytes("fork_version", &self.fork_version)? != network.fork_version.as_bytes() {
             let found = self.fork_version.chars().take(16).collect();
@@ -304,14 +304,9 @@ impl RawEntry {
     }
 }
 
-/// Decodes hex digits, with or without `0x`.
-fn decode_hex(text: &str) -> Result<Vec<u8>, hex::FromHexError> {
-    hex::decode(text.strip_prefix("0x").unwrap_or(text))
-}
-
 /// Whether the root that the file states is the one that we computed.
 fn root_matches(computed: Result<Root, Oversize>, stated: &str) -> bool {
-    match (computed, decode_hex(stated)) {
+    match (computed, hex::decode(stated)) {
         (Ok(computed), Ok(stated)) => stated == computed.as_bytes(),
         _ => false,
     }

@@ -254,8 +254,7 @@ fn address(version: Version, text: &str, to: &mut Leaves) -> Result<(), Oversize
         to.raw(text.as_bytes());
         return Ok(());
     }
-    let bytes =
-        hex::decode(text.strip_prefix("0x").unwrap_or(text)).map_err(|_| Oversize::NotAnAddress)?;
+    let bytes = hex::decode(text).map_err(|_| Oversize::NotAnAddress)?;
     if !matches!(bytes.len(), 0 | 20) {
         return Err(Oversize::NotAnAddress);
     }

@@ -136,10 +136,7 @@ fn decode_signatures(texts: impl Iterator<Item = (usize, String)>) -> Vec<(usize
 }
 
 fn decode_hex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N], ParseError> {
-    let mut bytes = [0; N];
-    let digits = text.strip_prefix("0x").unwrap_or(text);
-    hex::decode_to_slice(digits, &mut bytes).map_err(|_| ParseError::Bytes(field))?;
-    Ok(bytes)
+    hex::decode_to_array(text).map_err(|_| ParseError::Bytes(field))
 }
 
 /// Number with or without quotes.

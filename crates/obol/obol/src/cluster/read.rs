@@ -367,8 +367,7 @@ fn bytes(
 }
 
 fn hex(field: &'static str, text: Option<String>) -> Result<Vec<u8>, ParseError> {
-    let text = text.unwrap_or_default();
-    hex::decode(text.strip_prefix("0x").unwrap_or(&text)).map_err(|_| ParseError::Bytes(field))
+    hex::decode(text.unwrap_or_default()).map_err(|_| ParseError::Bytes(field))
 }
 
 fn decimal(field: &'static str, text: &str) -> Result<u64, ParseError> {

@@ -12,6 +12,7 @@ use hearth_duties::DutyMessage;
 use hearth_obol_duties::AgreedAttestation;
 use hearth_types::{
     AttestationData, AttesterDuty, CommitteeIndex, ForkName, SignatureBytes, ValidatorIndex,
+    decode_prefixed_hex,
 };
 use serde::Deserialize;
 use ssz::{Decode, Encode};
@@ -188,9 +189,7 @@ impl VersionedAttestation {
 
     fn from_json(json: Json) -> Result<Self, Malformed> {
         let malformed = Malformed::Rule("bits are not 0x and hex digits");
-        let bits = |text: &str| {
-            text.strip_prefix("0x").and_then(|digits| hex::decode(digits).ok()).ok_or(malformed)
-        };
+        let bits = |text: &str| decode_prefixed_hex(text).ok_or(malformed);
         let aggregation_bits = bits(&json.attestation.aggregation_bits)?;
         check_bitlist(&aggregation_bits)?;
         let committee_bits = bits(&json.attestation.committee_bits)?;

@@ -80,11 +80,8 @@ impl Bundle {
         let mut deals: Vec<Deal> = deals?.into_iter().map(deal).collect::<Option<_>>()?;
         deals.sort_by_key(|deal| deal.to);
 
-        let point = |digits: String| {
-            let mut bytes = [0; 48];
-            hex::decode_to_slice(digits, &mut bytes).ok()?;
-            PublicKey::from_bytes(&bytes).ok()
-        };
+        let point =
+            |digits: String| PublicKey::from_bytes(&hex::decode_to_array(digits).ok()?).ok();
 
         Some(Self {
             dealer: dealer_index,

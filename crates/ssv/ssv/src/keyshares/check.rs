@@ -63,8 +63,11 @@ fn validator(entry: &Entry) -> Result<PublicKey, SharesError> {
         return Err(SharesError::ValidatorsDiffer);
     }
 
-    let mut bytes = [0; 48];
-    hex::decode_to_slice(registered, &mut bytes).map_err(|_| SharesError::ValidatorDigits)?;
+    // Repeated validators are found by their digits, so a second prefix must not pass.
+    if !hex::check_raw(registered) {
+        return Err(SharesError::ValidatorDigits);
+    }
+    let bytes = hex::decode_to_array(registered).map_err(|_| SharesError::ValidatorDigits)?;
     PublicKey::from_bytes(&bytes).map_err(SharesError::ValidatorKey)
 }
 
@@ -73,7 +76,7 @@ fn shares(
     entry: &Entry,
     operators: &Operators,
 ) -> Result<(SharesData, Vec<(OperatorId, PublicKey)>), SharesError> {
-    let bytes = hex::decode(digits(&entry.payload.shares_data)).map_err(|_| SharesError::Digits)?;
+    let bytes = hex::decode(entry.payload.shares_data.trim()).map_err(|_| SharesError::Digits)?;
     let data = SharesData::parse(&bytes, operators.set().ids().len())?;
     let keys = share_keys(&data, operators.set())?;
     Ok((data, keys))

@@ -61,7 +61,7 @@ pub(crate) fn show(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
 
     output::verbatim(enr);
     if arguments.verbose {
-        let digits: String = public_key.iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(public_key);
         output::verbatim(format!("public key: 0x{digits}\nkey file:   {}", path.display()));
     }
     Ok(ExitCode::SUCCESS)
