@@ -69,7 +69,7 @@ impl WorkingFolder {
 
     /// Imports that copy, and removes the new folder.
     fn import(&self, more: &str) -> String {
-        let output = self.succeeds(&format!("import charon seat --data-dir taken {more}"));
+        let output = self.succeeds(&format!("charon import seat --data-dir taken {more}"));
         fs::remove_dir_all(self.path("taken")).unwrap();
         output
     }
@@ -102,7 +102,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 /// Text in the encodings of editors and shells.
-fn forms(text: &str) -> [(&'static str, Vec<u8>); 6] {
+fn forms(text: &str) -> [(&'static str, Vec<u8>); 5] {
     let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| {
         text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>()
     };
@@ -111,7 +111,6 @@ fn forms(text: &str) -> [(&'static str, Vec<u8>); 6] {
         ("a byte-order mark", marked.clone().into_bytes()),
         ("UTF-16 of PowerShell", utf16(&marked, u16::to_le_bytes)),
         ("UTF-16 in the other byte order", utf16(&marked, u16::to_be_bytes)),
-        ("UTF-16 without a mark", utf16(text, u16::to_le_bytes)),
         ("line ends of Windows", text.replace('\n', "\r\n").into_bytes()),
         ("lines and blanks around", format!("\r\n {text} \r\n\r\n").into_bytes()),
     ]
@@ -139,7 +138,7 @@ fn operator_files_are_read_in_every_encoding() {
             let end = clean.trim_end().len() - 1;
             fs::write(work.seat().join(file), format!("{},{}", &clean[..end], &clean[end..]))
                 .unwrap();
-            work.import("");
+            work.refuses("cluster verify seat", "trailing comma");
         }
     }
 }
@@ -148,7 +147,7 @@ fn operator_files_are_read_in_every_encoding() {
 fn signing_history_and_settings_are_read_in_every_encoding() {
     let work = WorkingFolder::new();
     work.seat();
-    work.succeeds("import charon seat --data-dir hearth");
+    work.succeeds("charon import seat --data-dir hearth");
     for (form, bytes) in forms(&work.history(HOODI, 100, 3_200)) {
         fs::write(work.path("history.json"), bytes).unwrap();
         let outlook = work.succeeds("slashing import history.json --data-dir hearth --dry-run");
@@ -179,13 +178,13 @@ fn signing_history_that_would_stop_signing_is_refused() {
     ] {
         fs::write(work.path("history.json"), history).unwrap();
         work.refuses(
-            "import charon seat --data-dir taken --slashing-protection history.json",
+            "charon import seat --data-dir taken --slashing-protection history.json",
             reason,
         );
         assert!(!work.path("taken").exists(), "{reason}");
     }
     // With the history of another chain the node would not start.
-    work.succeeds("import charon seat --data-dir hearth");
+    work.succeeds("charon import seat --data-dir hearth");
     fs::write(work.path("history.json"), work.history(MAINNET, 11, 350)).unwrap();
     work.refuses(
         "slashing import history.json --data-dir hearth --yes",
@@ -228,7 +227,7 @@ fn copies_of_keystores_are_reported_and_ignored() {
 fn backup_passphrase_works_on_one_line_or_two() {
     let work = WorkingFolder::new();
     work.seat();
-    work.succeeds("import charon seat --data-dir hearth");
+    work.succeeds("charon import seat --data-dir hearth");
     fs::write(work.path("typed.txt"), "amber bridge candle meadow").unwrap();
     for (number, (form, bytes)) in forms("amber bridge\ncandle meadow\n").into_iter().enumerate() {
         fs::write(work.path("words.txt"), bytes).unwrap();

@@ -155,9 +155,9 @@ pub fn write_teku_history(
 ) {
     let folder = data_folder.join("slashprotection");
     let name = format!("{validator}.yml").replace("0x", "");
-    let chain = chain.into().map_or_else(|| "null".to_owned(), |root| root.to_string());
+    let chain = chain.into().map_or_else(|| "null".to_owned(), |root| format!("\"{root}\""));
     let yaml = format!(
-        "---\ngenesisValidatorsRoot: \"{chain}\"\nlastSignedBlockSlot: 0\n\
+        "---\ngenesisValidatorsRoot: {chain}\nlastSignedBlockSlot: 0\n\
          lastSignedAttestationSourceEpoch: 0\nlastSignedAttestationTargetEpoch: {target}\n"
     );
     std::fs::create_dir_all(&folder).expect("the folder is ours");

@@ -2,10 +2,8 @@
 //! that read them.
 
 use hearth_files::passphrase::{candidate_passphrases, normalize_for_backup};
-use hearth_files::read::clean_json;
-use hearth_files::{decode, sort, without_final_commas};
+use hearth_files::{decode, sort};
 use hearth_slashing::Interchange;
-use serde_json::Value;
 
 use crate::{assert_is_a_line, definition, keystore};
 
@@ -16,14 +14,8 @@ pub fn text(input: &[u8]) {
             check_encodings(&text);
             check_passphrase(&text);
             check_names(&text);
-            check_commas(text.as_bytes());
-        }
-        Err(error) => assert_is_a_line(&error),
-    }
-    match clean_json(input.to_vec().into()) {
-        Ok(json) => {
-            definition(&json);
-            keystore(&json);
+            definition(text.as_bytes());
+            keystore(text.as_bytes());
         }
         Err(error) => assert_is_a_line(&error),
     }
@@ -32,7 +24,6 @@ pub fn text(input: &[u8]) {
 
 /// Every encoding with a byte-order mark must give the same text.
 fn check_encodings(text: &str) {
-    assert!(!text.starts_with('\u{feff}') && decode(text.as_bytes()).as_deref() == Ok(text));
     let marked = format!("\u{feff}{text}");
     let units =
         |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
@@ -63,15 +54,6 @@ fn check_names(text: &str) {
     for name in &names {
         assert_ne!(sorted.files.contains(name), sorted.ignored.contains(name), "{name:?}");
     }
-}
-
-/// Valid JSON must stay unchanged, and a repair must change nothing the second time.
-fn check_commas(json: &[u8]) {
-    let repaired = without_final_commas(json);
-    if serde_json::from_slice::<Value>(json).is_ok() {
-        assert_eq!(repaired, json);
-    }
-    assert_eq!(without_final_commas(&repaired), repaired);
 }
 
 /// A history must not change when it is written again, and its minimal form must be stable.

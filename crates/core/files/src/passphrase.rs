@@ -10,7 +10,6 @@ use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
 pub use self::strength::{MIN_PASSPHRASE_CHARS, Weakness, weakness};
-use crate::text::{NotText, detect_document};
 
 /// Quotes that people and shells put around a value.
 const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('“', '”'), ('„', '“'), ('«', '»')];
@@ -24,9 +23,9 @@ pub enum UnclearPassphrase {
     /// The first line ends with a colon, and more lines follow.
     #[error("the first line of the passphrase is a heading. Leave only the passphrase in the file")]
     Heading,
-    /// The file is a document, not plain text.
-    #[error("the passphrase file can't be used: {0}")]
-    Document(NotText),
+    /// The file is rich text, which is what TextEdit saves by default.
+    #[error("the passphrase file is rich text (RTF). Save it as plain text")]
+    RichText,
 }
 
 /// Extracts the passphrase for a new backup from a typed or saved text.
@@ -36,11 +35,15 @@ pub enum UnclearPassphrase {
 ///
 /// Errors: [`UnclearPassphrase`].
 pub fn normalize_for_backup(text: &str) -> Result<Zeroizing<String>, UnclearPassphrase> {
-    match detect_document(text.as_bytes()) {
-        Some(document) => Err(UnclearPassphrase::Document(document)),
-        None if below_heading(text).is_some() => Err(UnclearPassphrase::Heading),
-        None => Ok(normalize(text)),
+    // No parser reads a passphrase, so nothing else would notice the markup. It would become part
+    // of the passphrase, and the words alone would never open the backup.
+    if text.trim_start().starts_with("{\\rtf") {
+        return Err(UnclearPassphrase::RichText);
     }
+    if below_heading(text).is_some() {
+        return Err(UnclearPassphrase::Heading);
+    }
+    Ok(normalize(text))
 }
 
 /// Lists the passphrases that a text may stand for, to try when opening a backup. The most likely
@@ -152,10 +155,10 @@ mod tests {
                 "{heading:?}"
             );
         }
-        assert!(matches!(
+        assert_eq!(
             normalize_for_backup("{\\rtf1\\ansi\n amber}"),
-            Err(UnclearPassphrase::Document(_))
-        ));
+            Err(UnclearPassphrase::RichText)
+        );
         assert!(normalize_for_backup("amber bridge:").is_ok(), "a single line is no heading");
     }
 

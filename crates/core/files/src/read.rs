@@ -8,8 +8,8 @@ use std::path::Path;
 use thiserror::Error;
 use zeroize::Zeroizing;
 
-use crate::text::{self, NotText, decode};
-use crate::{names, without_final_commas};
+use crate::names;
+use crate::text::{NotText, decode};
 
 /// Smallest buffer, for pipes of unknown length.
 const MIN_BUFFER_BYTES: u64 = 4 << 10;
@@ -99,25 +99,10 @@ pub fn read_text(path: &Path, limit_bytes: u64) -> Result<Zeroizing<String>, Rea
     Ok(Zeroizing::new(decode(&content)?.into_owned()))
 }
 
-/// Reads a JSON file as UTF-8 without byte-order mark and trailing commas.
+/// Like [`read_text`], but returns the text as UTF-8 bytes, which is what the JSON parsers take.
 pub fn read_json(path: &Path, limit_bytes: u64) -> Result<Zeroizing<Vec<u8>>, ReadError> {
-    Ok(clean_json(read(path, limit_bytes)?)?)
-}
-
-/// Cleans JSON like [`read_json`], for bytes from another source.
-pub fn clean_json(content: Zeroizing<Vec<u8>>) -> Result<Zeroizing<Vec<u8>>, NotText> {
-    let cleaned = {
-        let text = decode(&content)?;
-        if let Some(document) = text::detect_document(text.as_bytes()) {
-            return Err(document);
-        }
-        let json = without_final_commas(text.as_bytes());
-
-        // Keep the original buffer if there was nothing to clean.
-        let has_changed = json.len() != content.len() || *json != **content;
-        if has_changed { Some(Zeroizing::new(json.into_owned())) } else { None }
-    };
-    Ok(cleaned.unwrap_or(content))
+    let mut text = read_text(path, limit_bytes)?;
+    Ok(Zeroizing::new(std::mem::take(&mut *text).into_bytes()))
 }
 
 #[cfg(test)]
@@ -128,9 +113,9 @@ mod tests {
     fn only_files_within_the_limit_are_read() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
-        fs::write(&path, b"\xff\xfe[\x001\0,\0]\0").unwrap();
+        fs::write(&path, b"\xff\xfe[\x001\0 \0]\0").unwrap();
         assert_eq!(**read_json(&path, 10).unwrap(), *b"[1 ]");
-        assert_eq!(**read_text(&path, 10).unwrap(), *"[1,]");
+        assert_eq!(**read_text(&path, 10).unwrap(), *"[1 ]");
         assert!(matches!(read(&path, 9), Err(ReadError::TooLarge { limit_bytes: 9 })));
         assert!(read(folder.path(), 9).unwrap_err().to_string().contains("not a file"));
         let absent = read(&folder.path().join("absent"), 9).map_err(io::Error::from).unwrap_err();
@@ -142,7 +127,5 @@ mod tests {
             hidden.kind() == io::ErrorKind::NotFound
                 && hidden.to_string().contains("Lock.json.txt: rename")
         );
-        fs::write(&path, " <!DOCTYPE html><html>").unwrap();
-        assert!(read_json(&path, 99).unwrap_err().to_string().contains("web page"));
     }
 }

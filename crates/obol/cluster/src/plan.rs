@@ -3,8 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use hearth_beacon::{DownloadError, InvalidNodeUrl, NodeUrl, block_on, download};
-use hearth_files::NotText;
-use hearth_files::read::clean_json;
+use hearth_files::{NotText, decode};
 use hearth_home::draft::{Unwritable, create_atomically};
 use hearth_home::{clock, resolve_path};
 use hearth_model::money::REAL_MONEY_WARNING;
@@ -17,7 +16,6 @@ use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare};
 use hearth_types::{GWEI_PER_ETH, Gwei, Network, Root, Threshold};
 use thiserror::Error;
-use zeroize::Zeroizing;
 
 use crate::verify::{ClusterFile, ClusterFileError, is_web_page};
 
@@ -249,10 +247,10 @@ pub fn read_definition(source: &str) -> Result<Definition, DefinitionError> {
         if is_web_page(&json) {
             return Err(page(url.to_string()));
         }
-        let json = clean_json(Zeroizing::new(json))
+        let json = decode(&json)
             .map_err(|source| DefinitionError::NotText { url: url.to_string(), source })?;
         let foreign = |source| DefinitionError::Foreign { url: url.to_string(), source };
-        return Definition::from_json(&json).map_err(foreign);
+        return Definition::from_json(json.as_bytes()).map_err(foreign);
     }
 
     let path = resolve_path(source);

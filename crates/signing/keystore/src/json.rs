@@ -13,16 +13,21 @@ pub(super) fn parse(json: &[u8]) -> Result<Keystore, KeystoreError> {
         return Err(KeystoreError::TooLarge { limit_bytes: MAX_KEYSTORE_BYTES });
     }
 
-    // The parser's error may quote the file, so it is not returned.
-    let file: InputFile =
-        serde_json::from_slice(json).map_err(|_| KeystoreError::Malformed { part: "JSON" })?;
+    let file: InputFile = serde_json::from_slice(json).map_err(|error| {
+        // The parser's other errors may quote the file.
+        if error.is_syntax() {
+            KeystoreError::Syntax(error.to_string())
+        } else {
+            KeystoreError::Malformed { part: "JSON" }
+        }
+    })?;
     require_supported("version", 4, file.version)?;
 
     let Envelope { kdf, checksum, iv, ciphertext } = validate_crypto(file.crypto)?;
     let ciphertext = decode_hex("crypto.cipher.message", &ciphertext)?;
     let public_key = match file.pubkey.as_deref() {
         None | Some("") => None,
-        Some(text) => Some(decode_hex("pubkey", text.strip_prefix("0x").unwrap_or(text))?),
+        Some(text) => Some(decode_hex("pubkey", text)?),
     };
 
     Ok(Keystore { kdf, checksum, iv, ciphertext, public_key })
@@ -221,9 +226,7 @@ fn parse_params<P: serde::de::DeserializeOwned>(
 }
 
 fn decode_hex<const N: usize>(part: &'static str, text: &str) -> Result<[u8; N], KeystoreError> {
-    let mut bytes = [0; N];
-    hex::decode_to_slice(text, &mut bytes).map_err(|_| KeystoreError::Malformed { part })?;
-    Ok(bytes)
+    hex::decode_to_array(text).map_err(|_| KeystoreError::Malformed { part })
 }
 
 fn require_supported<T: PartialEq + ToString>(

@@ -59,6 +59,9 @@ pub enum KeystoreError {
         /// Maximum size.
         limit_bytes: usize,
     },
+    /// The file breaks JSON's syntax. Holds the parser's reason, with its line and column.
+    #[error("it isn't valid JSON: {0}")]
+    Syntax(String),
     /// A part is missing or does not follow the EIP.
     #[error("it is not an EIP-2335 keystore: {part} is missing or malformed")]
     Malformed {
@@ -127,8 +130,9 @@ impl Keystore {
     /// 2^18 and r = 8, as usual), r at most 32 and p at most 16. At these bounds, opening takes
     /// some ten seconds.
     ///
-    /// Errors: [`KeystoreError::TooLarge`], [`KeystoreError::Malformed`],
-    /// [`KeystoreError::Unsupported`], [`KeystoreError::OutOfBounds`].
+    /// Errors: [`KeystoreError::TooLarge`], [`KeystoreError::Syntax`],
+    /// [`KeystoreError::Malformed`], [`KeystoreError::Unsupported`],
+    /// [`KeystoreError::OutOfBounds`].
     pub fn parse(json: &[u8]) -> Result<Self, KeystoreError> {
         json::parse(json)
     }

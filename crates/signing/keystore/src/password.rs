@@ -169,7 +169,6 @@ mod tests {
             ("as typed", "Grüße".as_bytes()),
             ("a mark before it", "\u{feff}Grüße\r\n".as_bytes()),
             ("UTF-16", &utf16),
-            ("UTF-16 without a mark", &utf16[2..]),
             ("blanks around it", b" Gr\xc3\xbc\xc3\x9fe \n\n"),
             ("quotes around it", "\"Grüße\"".as_bytes()),
         ] {

@@ -5,11 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read, Write};
 
-use hearth_files::read::clean_json;
+use hearth_files::decode;
 use hearth_types::{Epoch, Root, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize};
-use zeroize::Zeroizing;
 
 use crate::{EpochStart, InterchangeError};
 
@@ -252,7 +251,7 @@ fn read_up_to(limit_bytes: u64, file: impl Read) -> Result<Interchange, Intercha
     if json.len() as u64 > limit_bytes {
         return Err(InterchangeError::TooLarge { limit_bytes });
     }
-    serde_json::from_slice(&clean_json(Zeroizing::new(json))?).map_err(InterchangeError::Malformed)
+    serde_json::from_str(&decode(&json)?).map_err(InterchangeError::Malformed)
 }
 
 #[cfg(test)]

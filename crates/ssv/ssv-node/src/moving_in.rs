@@ -15,6 +15,7 @@ use std::path::{Component, Path, PathBuf};
 use hearth_api::secret::Secret;
 use hearth_beacon::NodeUrl;
 use hearth_files::read::read_text;
+use hearth_files::yaml::{self, InvalidYaml};
 use hearth_settings::{Settings, check_gas_limit};
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_duties::OperatorConfig;
@@ -22,16 +23,11 @@ use hearth_ssv_gossip::{read_boot_node, read_peer};
 use hearth_text::text;
 use hearth_types::SsvNetwork;
 use toml::{Table, Value};
-use yaml_rust2::parser::{Event, Parser};
 
 use crate::error::{OperatorError, file_error, refused};
 use crate::key_file::OperatorKeyFile;
 
 const MAX_CONFIG_BYTES: u64 = 256 << 10;
-/// How deeply a YAML file may be nested. Real configurations have three levels.
-const MAX_YAML_DEPTH: usize = 16;
-/// The length limit for a setting's full, dotted name.
-const MAX_NAME_BYTES: usize = 200;
 const GRAFFITI_BYTES: usize = 32;
 /// The SSV node's volume in ssv-stack, a Docker Compose setup.
 const STACK_VOLUME: &str = "ssv-node-data";
@@ -76,9 +72,12 @@ impl NodeConfig {
         let text =
             read_text(path, MAX_CONFIG_BYTES).map_err(|error| file_error(path)(error.into()))?;
         let values = match format {
-            Format::Yaml => flatten(&text).map_err(|line| {
-                refused(text!("ssvOperator.config.noYaml", path = path.display(), line))
-            })?,
+            Format::Yaml => {
+                let documents = yaml::entries(&text).map_err(|InvalidYaml { line }| {
+                    refused(text!("ssvOperator.config.noYaml", path = path.display(), line))
+                })?;
+                documents.into_iter().next().unwrap_or_default()
+            }
             Format::Variables => variables::read(&text),
         };
         Ok(Some(Self { path: path.to_owned(), format, values }))
@@ -291,54 +290,6 @@ fn may_be_container(address: &str) -> bool {
         rest.split('/').next().and_then(|start| start.rsplit('@').next()).unwrap_or_default();
     let host = host_and_port.split(':').next().unwrap_or_default();
     host == "host.docker.internal" || (host != "localhost" && !host.contains(['.', '[']))
-}
-
-/// Flattens a YAML document into the values for each dotted name, such as `p2p.TcpPort`. Aliases
-/// aren't followed. An error is the number of the line that couldn't be understood.
-fn flatten(text: &str) -> Result<BTreeMap<String, Vec<String>>, usize> {
-    /// A list or map that the parser is inside. A map holds the key whose value is being read.
-    enum Level {
-        List,
-        Map(Option<String>),
-    }
-
-    let mut parser = Parser::new_from_str(text);
-    let mut levels = Vec::new();
-    let mut values: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    loop {
-        let (event, at) = parser.next_token().map_err(|error| error.marker().line())?;
-        match (event, levels.last_mut()) {
-            (Event::StreamEnd, _) => return Ok(values),
-            // In a map without a current key, a scalar is the next key.
-            (Event::Scalar(name, ..), Some(Level::Map(next @ None))) => {
-                *next = Some(name);
-                continue;
-            }
-            // Any other scalar is a value, and its name consists of the keys of the enclosing maps.
-            (Event::Scalar(value, ..), _) => {
-                let names = levels.iter().filter_map(|level| {
-                    if let Level::Map(name) = level { name.as_deref() } else { None }
-                });
-                let name = names.collect::<Vec<_>>().join(".");
-                if name.len() > MAX_NAME_BYTES {
-                    return Err(at.line());
-                }
-                values.entry(name).or_default().push(value);
-            }
-            (Event::SequenceStart(..), _) => levels.push(Level::List),
-            (Event::MappingStart(..), _) => levels.push(Level::Map(None)),
-            (Event::SequenceEnd | Event::MappingEnd, _) => drop(levels.pop()),
-            _ => {}
-        }
-
-        if levels.len() > MAX_YAML_DEPTH {
-            return Err(at.line());
-        }
-        // The innermost map has just begun or has just got a value, so it expects a key next.
-        if let Some(Level::Map(name)) = levels.last_mut() {
-            *name = None;
-        }
-    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use hearth_files::yaml::{self, Entry};
 use hearth_types::ValidatorPubkey;
 use zeroize::Zeroizing;
 
@@ -42,8 +43,8 @@ impl ClientSettings {
         let mut settings = Self::default();
         let index = FileIndex::from_files(files);
         for File { path, .. } in files.iter().filter(|file| file.is_yaml()) {
-            match hearth_files::read_text(path, MAX_SETTINGS_BYTES) {
-                Ok(text) => settings.add(path, &text, &index, left_out),
+            match read_entries(path) {
+                Ok(entries) => settings.add(path, entries, &index, left_out),
                 Err(error) => left_out.push(format!("cannot read {}: {error}", path.display())),
             }
         }
@@ -52,27 +53,33 @@ impl ClientSettings {
 
     /// Adds the entries of one settings file. Where two YAML keys are looked up together, the first
     /// is Lighthouse's and the second is `Web3Signer`'s.
-    fn add(&mut self, file: &Path, text: &str, index: &FileIndex<'_>, left_out: &mut Vec<String>) {
+    fn add(
+        &mut self,
+        file: &Path,
+        entries: Vec<Entry>,
+        index: &FileIndex<'_>,
+        left_out: &mut Vec<String>,
+    ) {
         let names = |what: &str| format!("{} names {what}", file.display());
         let mut remote = 0;
 
-        // This isn't a full YAML parser. An entry is a YAML document, or an item of a top-level
-        // list.
-        for entry in text.split("\n---").flat_map(|document| document.split("\n- ")) {
-            if value(entry, &["keyType"]).is_some_and(|curve| !curve.eq_ignore_ascii_case("BLS")) {
+        for mut entry in entries {
+            let mut value = |keys: &[&str]| take_value(&mut entry, keys);
+
+            if value(&["keyType"]).is_some_and(|curve| !curve.eq_ignore_ascii_case("BLS")) {
                 continue;
             }
 
-            let listed = value(entry, &["voting_public_key"]).and_then(|key| key.parse().ok());
+            let listed = value(&["voting_public_key"]).and_then(|key| key.parse().ok());
             self.validators.extend(listed.map(|validator| (validator, file.to_owned())));
 
-            let kind = value(entry, &["type"]).unwrap_or_default();
+            let kind = value(&["type"]).unwrap_or_default();
             remote += usize::from(REMOTE_TYPES.iter().any(|start| kind.starts_with(start)));
             if *kind == "file-raw" {
                 left_out.push(names("a key without a keystore"));
             }
 
-            let Some(named) = value(entry, &["voting_keystore_path", "keystoreFile"]) else {
+            let Some(named) = value(&["voting_keystore_path", "keystoreFile"]) else {
                 continue;
             };
             let keystore = index.find(file, &named);
@@ -80,18 +87,14 @@ impl ClientSettings {
                 left_out.push(names(&format!("a keystore in another folder: {}", *named)));
             }
             self.keystores.extend(keystore.clone());
-            if value(entry, &["enabled"])
-                .is_some_and(|enabled| enabled.eq_ignore_ascii_case("false"))
-            {
+            if value(&["enabled"]).is_some_and(|enabled| enabled.eq_ignore_ascii_case("false")) {
                 self.disabled.extend(keystore.clone());
             }
 
-            if let Some(password) = value(entry, &["voting_keystore_password"]) {
+            if let Some(password) = value(&["voting_keystore_password"]) {
                 self.passwords.push((password, keystore.clone()));
             }
-            if let Some(named) =
-                value(entry, &["voting_keystore_password_path", "keystorePasswordFile"])
-            {
+            if let Some(named) = value(&["voting_keystore_password_path", "keystorePasswordFile"]) {
                 match index.find(file, &named) {
                     Some(path) => self.password_files.entry(path).or_default().extend(keystore),
                     None => self
@@ -142,22 +145,12 @@ fn end_of(path: &Path) -> [String; 2] {
     [path.parent().map(name_of).unwrap_or_default(), name_of(path)]
 }
 
-/// Returns the first non-null value in `entry` for any of these YAML keys.
-fn value(entry: &str, keys: &[&str]) -> Option<Zeroizing<String>> {
-    entry.lines().find_map(|line| {
-        let (key, value) = line.trim_start_matches([' ', '-']).split_once(": ")?;
-        let value = value.trim();
-        (keys.contains(&key) && !matches!(value, "" | "~" | "null")).then(|| scalar(value))
-    })
+fn read_entries(path: &Path) -> Result<Vec<Entry>, Box<dyn std::error::Error>> {
+    Ok(yaml::entries(&hearth_files::read_text(path, MAX_SETTINGS_BYTES)?)?)
 }
 
-/// Decodes a single-line YAML scalar, which may be single-quoted, double-quoted or plain. A
-/// trailing comment is dropped.
-fn scalar(value: &str) -> Zeroizing<String> {
-    let single = value.strip_prefix('\'').and_then(|value| value.rsplit_once('\''));
-    let double = || serde_json::Deserializer::from_str(value).into_iter::<String>().next()?.ok();
-    let plain = || value.split_once(" #").map_or(value, |(text, _)| text.trim_end()).to_owned();
-    Zeroizing::new(
-        single.map(|(text, _)| text.replace("''", "'")).or_else(double).unwrap_or_else(plain),
-    )
+/// Takes the first value out of `entry` that belongs to any of these YAML keys and isn't empty.
+fn take_value(entry: &mut Entry, keys: &[&str]) -> Option<Zeroizing<String>> {
+    let mut values = keys.iter().filter_map(|key| entry.remove(*key)).flatten();
+    values.find(|value| !value.is_empty()).map(Zeroizing::new)
 }

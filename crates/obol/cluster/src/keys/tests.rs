@@ -467,6 +467,7 @@ fn refusal_of_a_folder_keeps_its_reasons() {
         ("", ("validator_0.json", "{\"cry"), "validator_0.json"),
         ("", ("a.yaml", "keystoreFile: /stick/a.json"), "/stick/a.json"),
         ("", ("a.yaml", "type: file-raw\nprivateKey: SECRET"), "without a keystore"),
+        ("", ("a.yaml", "a:\n  b: 1\n password: SECRET"), "isn't valid YAML (line 3)"),
         (
             "a.json",
             ("a.yaml", "keystoreFile: a.json\nkeystorePasswordFile: ../outside"),

@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::str::FromStr;
 
+use hearth_files::yaml::{self, Entry};
 use hearth_text::text;
 use hearth_types::{Epoch, Slot, ValidatorPubkey};
 
@@ -25,18 +26,21 @@ pub(super) fn read(
         if path.try_exists().is_ok_and(|exists| !exists) {
             continue;
         }
-        let yaml =
+        let text =
             hearth_files::read_text(&path, MAX_FILE_BYTES).map_err(|error| error.to_string());
-        let entry = yaml.and_then(|yaml| parse(validator, &yaml));
+        let entry = text.and_then(|text| parse(validator, &text));
         entries.push(entry.map_err(|reason| SlashingDataError::Database { path, reason })?);
     }
     Ok(entries)
 }
 
-fn parse(validator: ValidatorPubkey, yaml: &str) -> Result<Watermarks, String> {
-    let source = field(yaml, "lastSignedAttestationSourceEpoch")?.map(Epoch::new);
-    let target = field(yaml, "lastSignedAttestationTargetEpoch")?.map(Epoch::new);
-    let block = field(yaml, "lastSignedBlockSlot")?.map(Slot::new);
+fn parse(validator: ValidatorPubkey, text: &str) -> Result<Watermarks, String> {
+    let documents = yaml::entries(text).map_err(|error| error.to_string())?;
+    let Some(file) = documents.first() else { return Err(text!("oldHistory.incomplete")) };
+
+    let source = field(file, "lastSignedAttestationSourceEpoch")?.map(Epoch::new);
+    let target = field(file, "lastSignedAttestationTargetEpoch")?.map(Epoch::new);
+    let block = field(file, "lastSignedBlockSlot")?.map(Slot::new);
     // Teku writes slot 0 for a validator without a block, so a missing slot means an incomplete
     // file.
     if block.is_none() || source.is_some() != target.is_some() {
@@ -44,15 +48,14 @@ fn parse(validator: ValidatorPubkey, yaml: &str) -> Result<Watermarks, String> {
     }
     Ok(Watermarks {
         validator,
-        chain: field(yaml, "genesisValidatorsRoot")?,
+        chain: field(file, "genesisValidatorsRoot")?,
         vote: source.zip(target),
         block,
     })
 }
 
-/// Parses the value on the line `name: value`. Returns `None` if it's missing or `null`.
-fn field<T: FromStr>(yaml: &str, name: &str) -> Result<Option<T>, String> {
-    let value = yaml.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
-    let value = value.map(|value| value.trim().trim_matches('"')).filter(|value| *value != "null");
+/// Parses the value of `name`. Returns `None` if it's missing or `null`.
+fn field<T: FromStr>(file: &Entry, name: &str) -> Result<Option<T>, String> {
+    let value = file.get(name).and_then(|values| values.first());
     value.map(|value| value.parse().map_err(|_| text!("oldHistory.invalid", name))).transpose()
 }

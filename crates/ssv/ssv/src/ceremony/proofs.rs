@@ -8,14 +8,12 @@
 use std::collections::BTreeMap;
 
 use hearth_crypto::{PublicKey, SecretKey};
-use hearth_files::NotText;
-use hearth_files::read::clean_json;
+use hearth_files::{NotText, decode};
 use hearth_types::explanation::{Explain, Explanation};
 use hearth_types::{ExecutionAddress, OwnerAddress, ValidatorPubkey};
 use rand::CryptoRng;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
-use zeroize::Zeroizing;
 
 use super::messages::{Bytes, Proof, SignedProof, list};
 use super::run::SharedKey;
@@ -122,8 +120,8 @@ impl Proofs {
             return Err(ProofsError::TooLarge);
         }
 
-        let json = clean_json(Zeroizing::new(content.to_vec()))?;
-        let file: JsonFile = serde_json::from_slice(&json).map_err(|_| ProofsError::Json)?;
+        let json = decode(content)?;
+        let file: JsonFile = serde_json::from_str(&json).map_err(|_| ProofsError::Json)?;
         let validators = match file {
             JsonFile::One(proofs) => vec![proofs],
             JsonFile::Several(validators) => validators,
@@ -260,7 +258,5 @@ impl JsonProof {
 }
 
 fn from_hex<const N: usize>(digits: &str) -> Option<[u8; N]> {
-    let mut bytes = [0; N];
-    hex::decode_to_slice(digits, &mut bytes).ok()?;
-    Some(bytes)
+    hex::decode_to_array(digits).ok()
 }

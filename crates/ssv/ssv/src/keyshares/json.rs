@@ -1,11 +1,10 @@
 //! Parses and writes the JSON format of `keyshares.json`.
 
-use hearth_files::read::clean_json;
+use hearth_files::decode;
 use hearth_types::{OwnerNonce, UnixMillis};
 use jiff::Timestamp;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
-use zeroize::Zeroizing;
 
 use super::error::KeysharesError;
 use super::{KeyShares, MAX_BYTES};
@@ -76,7 +75,7 @@ pub(super) fn parse(content: &[u8]) -> Result<Vec<Entry>, KeysharesError> {
         return Err(KeysharesError::TooLarge);
     }
 
-    let json = clean_json(Zeroizing::new(content.to_vec()))?;
+    let json = decode(content)?;
     // Check the format first, so that an old file gets a more helpful error than a parse error.
     let Form { version, payload } = read(&json)?;
     if let Some(version) = version.filter(|version| !ACCEPTED_VERSIONS.contains(&version.as_str()))
@@ -90,9 +89,9 @@ pub(super) fn parse(content: &[u8]) -> Result<Vec<Entry>, KeysharesError> {
     read(&json).map(|FileRead { shares }| shares)
 }
 
-fn read<T: DeserializeOwned>(json: &[u8]) -> Result<T, KeysharesError> {
+fn read<T: DeserializeOwned>(json: &str) -> Result<T, KeysharesError> {
     // The parser's error may quote a long piece of the file, so only return its location.
-    serde_json::from_slice(json)
+    serde_json::from_str(json)
         .map_err(|error| KeysharesError::Json { line: error.line(), column: error.column() })
 }
 

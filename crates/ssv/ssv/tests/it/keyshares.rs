@@ -62,7 +62,6 @@ fn file_is_read_in_the_forms_of_editors_and_other_programs() {
         ("UTF-16", marked.encode_utf16().flat_map(u16::to_le_bytes).collect()),
         ("capital prefixes", text.replace("\"0x", "\"0X").into_bytes()),
         ("a capital owner", text.replace(OWNER, &OWNER.to_uppercase()).into_bytes()),
-        ("a trailing comma", text.replacen("\n  ]\n}", ",\n  ]\n}", 1).into_bytes()),
         ("an older version", text.replace("v1.2.0", "v1.1.0").into_bytes()),
         ("an owner without checksum", text.replace(OWNER, &OWNER.to_lowercase()).into_bytes()),
     ] {
@@ -132,12 +131,11 @@ fn file_of_another_form_is_refused() {
         }
     }
     let text = file().to_json(CREATED);
-    assert!(matches!(
-        KeysharesFile::parse(&text.as_bytes()[..9000]),
-        Err(KeysharesError::Json { .. })
-    ));
-    let page = KeysharesFile::parse(b"<!doctype html><html>").unwrap_err();
-    assert!(page.to_string().contains("web page"), "{page}");
+    let trailing_comma = text.replacen("\n  ]\n}", ",\n  ]\n}", 1);
+    for content in [&text[..9000], &trailing_comma, "<!doctype html><html>"] {
+        let refused = KeysharesFile::parse(content.as_bytes());
+        assert!(matches!(refused, Err(KeysharesError::Json { .. })), "{refused:?}");
+    }
 }
 
 /// Replaces a part of the hex digits of the payload.
