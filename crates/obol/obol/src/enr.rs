@@ -3,13 +3,10 @@
 //!
 //! Source: obol-cluster.md 8; EIP-778.
 
-mod rlp;
-
-use std::collections::BTreeSet;
 use std::net::SocketAddrV4;
 
 use data_encoding::{BASE64URL_NOPAD, Encoding, Specification};
-use hearth_crypto::k1::{NodeKey, NodePublicKey, keccak256, verify_compact};
+use hearth_crypto::k1::{NodeKey, NodePublicKey, keccak256};
 use hearth_types::typed::{Message, bare};
 use thiserror::Error;
 
@@ -19,6 +16,9 @@ pub const MAX_ENR_BYTES: usize = 1024;
 const ENR_PREFIX: &str = "enr:";
 /// The sequence number 0, which RLP encodes as an empty string.
 const SEQUENCE_ZERO: &[u8] = &[];
+
+/// A record with the identity scheme `v4`. Decoding checks its form and its signature.
+type Record = enr::Enr<enr::k256::ecdsa::SigningKey>;
 
 /// ENR with a valid signature. It is identified by its key, not by its text.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -40,29 +40,15 @@ pub enum EnrError {
     /// The rest is not base64 for URLs.
     #[error("the node record is not base64; check that you copied all of it")]
     Base64,
-    /// The bytes are not a single RLP list.
-    #[error("the node record isn't an RLP list; check that you copied all of it")]
-    Rlp,
-    /// There are fewer than four elements, or a key has no value.
-    #[error(
-        "the node record has {0} elements, but needs a signature, a sequence number and key-value pairs"
-    )]
-    Elements(usize),
-    /// A key appears twice.
-    #[error("the node record has the same key twice")]
-    DuplicateKey,
-    /// The identity scheme is not `v4`.
-    #[error("the identity scheme of the node record is not v4")]
-    Scheme,
-    /// There is no valid `secp256k1` key.
+    /// The bytes don't follow EIP-778, or aren't signed by the record's own key.
+    #[error("the node record is not valid ({0}); check that you copied all of it")]
+    Invalid(alloy_rlp::Error),
+    /// The `secp256k1` key isn't in compressed form.
     #[error("the node record has no valid secp256k1 key")]
     PublicKey,
     /// The text has several ENRs, but only one is expected.
     #[error("the text has {0} node records; enter only one")]
     Several(usize),
-    /// The record is not signed by its own key.
-    #[error("the node record is not signed by its key; check that you copied all of it")]
-    Signature,
 }
 
 impl Enr {
@@ -74,42 +60,16 @@ impl Enr {
 
         let text = text.trim_end_matches('=');
         let encoded = text.strip_prefix(ENR_PREFIX).ok_or(EnrError::Prefix)?;
-        let record = lenient_base64().decode(encoded.as_bytes()).map_err(|_| EnrError::Base64)?;
-        let content = rlp::whole_list(&record).ok_or(EnrError::Rlp)?;
-        let items = rlp::items(content).ok_or(EnrError::Rlp)?;
+        let bytes = lenient_base64().decode(encoded.as_bytes()).map_err(|_| EnrError::Base64)?;
+        let record: Record = alloy_rlp::decode_exact(bytes).map_err(EnrError::Invalid)?;
 
-        let [signature, _sequence, pairs @ ..] = items.as_slice() else {
-            return Err(EnrError::Elements(items.len()));
-        };
-        let (pairs, rest) = pairs.as_chunks::<2>();
-        if pairs.is_empty() || !rest.is_empty() {
-            return Err(EnrError::Elements(items.len()));
-        }
-        let mut seen = BTreeSet::new();
-        if pairs.iter().any(|[key, _]| !seen.insert(key.payload)) {
-            return Err(EnrError::DuplicateKey);
-        }
-
-        let value = |name: &str| {
-            pairs.iter().find(|[key, _]| key.payload == name.as_bytes()).map(|[_, v]| v.payload)
-        };
-        if value("id") != Some(b"v4") {
-            return Err(EnrError::Scheme);
-        }
-        let public_key = value("secp256k1")
-            .and_then(|bytes| NodePublicKey::from_bytes(bytes.try_into().ok()?).ok())
+        // The library also accepts other encodings of the key.
+        let public_key = record
+            .get_decodable::<[u8; 33]>("secp256k1")
+            .and_then(|bytes| NodePublicKey::from_bytes(&bytes.ok()?).ok())
             .ok_or(EnrError::PublicKey)?;
 
-        // The signature covers everything after itself, encoded as a list.
-        let signed = content.get(signature.encoded_bytes..).ok_or(EnrError::Rlp)?;
-        let digest = keccak256(&rlp::list(signed));
-        let signature = signature.payload.try_into().map_err(|_| EnrError::Signature)?;
-        if !verify_compact(&public_key, &digest, signature) {
-            return Err(EnrError::Signature);
-        }
-
-        let tcp = tcp_address(value("ip"), value("tcp"));
-        Ok(Self { text: text.to_owned(), public_key, tcp })
+        Ok(Self { text: text.to_owned(), public_key, tcp: record.tcp4_socket() })
     }
 
     /// Finds the ENRs in a pasted text. There may be words, quotes or line breaks around and inside
@@ -154,13 +114,13 @@ impl Enr {
 
     /// Creates an ENR with the key and no other data. The same key always gives the same text.
     pub fn create(key: &NodeKey) -> Self {
+        // The `enr` crate's builder signs with a random nonce, so its text would differ each time.
         let public_key = key.public();
-        let content: Vec<u8> = [SEQUENCE_ZERO, b"id", b"v4", b"secp256k1", &public_key.to_bytes()]
-            .into_iter()
-            .flat_map(rlp::string)
-            .collect();
-        let [rs @ .., _v] = key.sign(&keccak256(&rlp::list(&content)));
-        let record = rlp::list(&[rlp::string(&rs), content].concat());
+        let key_bytes = public_key.to_bytes();
+        let content: [&[u8]; 5] = [SEQUENCE_ZERO, b"id", b"v4", b"secp256k1", &key_bytes];
+
+        let [signature @ .., _v] = key.sign(&keccak256(&rlp_list(&content)));
+        let record = rlp_list(&[&[signature.as_slice()], content.as_slice()].concat());
         Self {
             text: format!("{ENR_PREFIX}{}", BASE64URL_NOPAD.encode(&record)),
             public_key,
@@ -184,15 +144,10 @@ impl Enr {
     }
 }
 
-/// The address in a record's `ip` and `tcp` values, if both are present and well-formed.
-fn tcp_address(ip: Option<&[u8]>, port: Option<&[u8]>) -> Option<SocketAddrV4> {
-    let ip = <[u8; 4]>::try_from(ip?).ok()?;
-    let port = match *port? {
-        [low] => u16::from(low),
-        [high, low] => u16::from_be_bytes([high, low]),
-        _ => return None,
-    };
-    Some(SocketAddrV4::new(ip.into(), port))
+fn rlp_list(items: &[&[u8]]) -> Vec<u8> {
+    let mut list = Vec::new();
+    alloy_rlp::encode_list::<_, [u8]>(items, &mut list);
+    list
 }
 
 /// Base64 for URLs. Like other readers, it ignores the unused bits of the last character.

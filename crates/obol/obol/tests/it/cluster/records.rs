@@ -48,36 +48,42 @@ fn padding_is_ignored() {
 fn malformed_enrs_are_rejected_with_a_reason() {
     for row in rows("enr/invalid.json") {
         let error = Enr::parse(row["enr"].as_str().unwrap()).unwrap_err();
-        let expected = match row["why"].as_str().unwrap() {
-            "missing enr: prefix" => EnrError::Prefix,
-            "not base64url" => EnrError::Base64,
-            "fewer than 4 elements" => EnrError::Elements(3),
-            "odd number of elements" => EnrError::Elements(7),
-            "identity scheme not v4" => EnrError::Scheme,
-            "no secp256k1 key" => EnrError::PublicKey,
-            _ => EnrError::Signature,
-        };
-        assert_eq!(error, expected, "{row}");
+        match row["why"].as_str().unwrap() {
+            "missing enr: prefix" => assert_eq!(error, EnrError::Prefix),
+            "not base64url" => assert_eq!(error, EnrError::Base64),
+            _ => assert!(matches!(error, EnrError::Invalid(_)), "{row}: {error}"),
+        }
     }
     for (text, expected) in [
         ("", EnrError::Prefix),
-        ("enr:", EnrError::Rlp),
-        ("enr:wA", EnrError::Elements(0)),
-        ("enr:gA", EnrError::Rlp),
-        // Lists in RLP, such as [1, 2, 3]. They end before a signature is needed.
-        ("enr:wwECAw", EnrError::Elements(3)),
-        ("enr:xQECAwQF", EnrError::Elements(5)),
-        ("enr:xgECYTFhMg", EnrError::DuplicateKey),
-        ("enr:yAECgmlkgnY1", EnrError::Scheme),
-        ("enr:yAECgmlkgnY0", EnrError::PublicKey),
-        (&RECORD.replacen("QEp-", "QEp_", 1), EnrError::Signature),
-        (&format!("{RECORD}A"), EnrError::Rlp),
         (&format!("{RECORD}AA"), EnrError::Base64),
-        (&format!("{RECORD}AAAA"), EnrError::Rlp),
         (&format!(" {RECORD}"), EnrError::Prefix),
         (&format!("enr:{}", "A".repeat(MAX_ENR_BYTES)), EnrError::TooLong(MAX_ENR_BYTES + 4)),
     ] {
         assert_eq!(Enr::parse(text), Err(expected), "{text:?}");
+    }
+}
+
+// Shows: record-length
+#[test]
+fn records_that_break_eip_778_are_rejected() {
+    for (name, text) in [
+        ("nothing", "enr:"),
+        ("an empty list", "enr:wA"),
+        ("no list", "enr:gA"),
+        ("too few elements", "enr:wwECAw"),
+        ("a key without a value", "enr:xQECAwQF"),
+        ("a key twice", "enr:xgECYTFhMg"),
+        ("another scheme", "enr:yAECgmlkgnY1"),
+        ("no public key", "enr:yAECgmlkgnY0"),
+        ("a wrong signature", &RECORD.replacen("QEp-", "QEp_", 1)),
+        ("a byte after the end", &format!("{RECORD}A")),
+        ("bytes after the end", &format!("{RECORD}AAAA")),
+        ("a list that runs past the end", &RECORD[..100]),
+        ("a value that runs past the end", "enr:xQECYYMB"),
+        ("a length of 64 bits", "enr:____________"),
+    ] {
+        assert!(matches!(Enr::parse(text), Err(EnrError::Invalid(_))), "{name}");
     }
 }
 
@@ -117,11 +123,10 @@ fn all_enrs_are_found_with_any_separator() {
     let damaged = format!("{} {}", &one.text()[..100], two.text());
     let found = Enr::find(&damaged);
     assert!(matches!(&found[..], [Err(_), Ok(second)] if *second == two), "{found:?}");
-    for (text, error) in
-        [("", EnrError::Prefix), ("Hi Maya", EnrError::Prefix), ("enr:", EnrError::Rlp)]
-    {
-        assert_eq!(Enr::find(text), [Err(error)], "{text:?}");
+    for text in ["", "Hi Maya"] {
+        assert_eq!(Enr::find(text), [Err(EnrError::Prefix)], "{text:?}");
     }
+    assert!(matches!(Enr::find("enr:")[..], [Err(EnrError::Invalid(_))]));
 }
 
 proptest! {
@@ -137,7 +142,7 @@ proptest! {
     #[test]
     fn changed_character_never_gives_another_key(position in 4..160_usize, to in "[A-Za-z0-9_-]") {
         let Some(changed) = RECORD.get(..position).zip(RECORD.get(position + 1..)).map(|(head, tail)| format!("{head}{to}{tail}")) else { return Ok(()) };
-        // Decoding ignores some headers and the last bits, but never changes the key.
+        // Decoding ignores the last bits, but never changes the key.
         if let Ok(enr) = Enr::parse(&changed) {
             prop_assert_eq!(*enr.public_key(), *Enr::parse(RECORD).unwrap().public_key());
         }
