@@ -203,7 +203,7 @@ fn possible_originals(name: &str) -> impl Iterator<Item = String> {
 
     // An addition before the extension: `a (1).json`.
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
-    for original in original_stem(stem).into_iter().chain(without_computer(stem)) {
+    for original in original_stems(stem) {
         originals.push(match extension {
             "" => original.to_owned(),
             _ => format!("{original}.{extension}"),
@@ -213,64 +213,26 @@ fn possible_originals(name: &str) -> impl Iterator<Item = String> {
     originals.into_iter()
 }
 
-/// Removes the computer name that OneDrive adds in capitals, as in `a-MAYA-PC`. The name may
-/// contain hyphens itself, so this returns every possible result.
-fn without_computer(stem: &str) -> impl Iterator<Item = &str> {
-    // A Windows computer name has at most 15 characters.
-    let is_computer = |name: &str| {
-        (1..=15).contains(&name.len())
-            && name.starts_with(|letter: char| letter.is_ascii_uppercase())
-            && name.chars().all(|letter| {
-                letter.is_ascii_uppercase() || letter.is_ascii_digit() || letter == '-'
-            })
-    };
-    stem.match_indices('-').filter_map(move |(at, _)| {
-        let (original, rest) = stem.split_at_checked(at)?;
-        is_computer(rest.strip_prefix('-')?).then_some(original)
+/// Returns each part of `stem` that is followed by what sync tools, browsers and file managers add
+/// to the name of a copy.
+fn original_stems(stem: &str) -> impl Iterator<Item = &str> {
+    const MARKS: [&str; 5] = [" ", "(", "~", ".sync-conflict-", "_conf("];
+
+    stem.char_indices().skip(1).filter_map(move |(at, _)| {
+        let (original, addition) = stem.split_at_checked(at)?;
+        let is_addition =
+            MARKS.iter().any(|mark| addition.starts_with(mark)) || is_computer_name(addition);
+        if is_addition { Some(original) } else { None }
     })
 }
 
-/// Stem of the original, if a sync program, a browser or a file manager made the copy.
-fn original_stem(stem: &str) -> Option<&str> {
-    // Syncthing: `a.sync-conflict-20261001-101500-ABCDEFG`; its versions: `a~20261001-101500`.
-    if let Some((original, _)) = stem.split_once(".sync-conflict-") {
-        return Some(original);
-    }
-    if let Some((original, version)) = stem.rsplit_once('~')
-        && version.len() == 15
-        && version.chars().all(|letter| letter.is_ascii_digit() || letter == '-')
-    {
-        return Some(original);
-    }
-
-    // Browsers: `a (1)`; Dropbox, Nextcloud: `a (Maya's conflicted copy 2026-10-01)`; Google Drive:
-    // `a_conf(1)`.
-    if let Some((original, _)) = stem.strip_suffix(')').and_then(|stem| stem.rsplit_once('(')) {
-        let original = original.trim_end();
-        return Some(original.strip_suffix("_conf").unwrap_or(original))
-            .filter(|original| !original.is_empty());
-    }
-
-    // File managers: `a - Copy`, `a copy`, `a copy 2`, in the language of the system.
-    const COPY: [&str; 12] = [
-        "copy",
-        "kopie",
-        "copie",
-        "copia",
-        "cópia",
-        "kopia",
-        "kopi",
-        "kopio",
-        "kópia",
-        "másolat",
-        "копия",
-        "копія",
-    ];
-    let unnumbered = stem.trim_end_matches(|letter: char| letter.is_ascii_digit()).trim_end();
-    let lower = unnumbered.to_lowercase();
-    let word = COPY.iter().find(|word| lower.ends_with(&format!(" {word}")))?;
-    let original = unnumbered.get(..unnumbered.len().checked_sub(word.len())?)?.trim_end();
-    Some(original.strip_suffix(" -").unwrap_or(original)).filter(|original| !original.is_empty())
+/// Whether this is a computer's name as OneDrive adds it, such as `-MAYA-PC`. A hyphen alone isn't
+/// enough, because `deposit-data-1eth.json` is no copy of `deposit-data.json`.
+fn is_computer_name(addition: &str) -> bool {
+    addition.strip_prefix('-').is_some_and(|name| {
+        name.starts_with(|letter: char| letter.is_ascii_uppercase())
+            && !name.contains(char::is_lowercase)
+    })
 }
 
 #[cfg(test)]
