@@ -1,8 +1,15 @@
 //! Maps ports on a router with UPnP.
 //!
 //! Any device in the home network can answer the search, so every response is read within limits:
-//! see `device`. The `igd-next` crate isn't suitable, because it takes the first device that
-//! answers and can't prefer the default gateway.
+//! see `device`.
+//!
+//! `igd-next` 0.18 has such limits too, but it can't replace this module:
+//!
+//! - Its search takes the first device that answers, even from a public address. It can't prefer
+//!   the default gateway, so any device could keep the router from being asked.
+//! - It only uses a router's first WAN service, even if another one has the connection.
+//! - It can't choose the source address of a request, and routers only open a pinhole for the
+//!   address that asks.
 
 mod device;
 mod firewall;

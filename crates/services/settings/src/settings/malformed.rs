@@ -1,7 +1,9 @@
 //! Finds the entries of a settings file that can't be parsed, and the lines that they're on.
 //!
-//! Deserializing stops at the first error, and blames a whole table for it. So this tries each
-//! entry on its own. Nothing here quotes a line, because an address may contain a password.
+//! `toml`'s own error isn't enough. It stops at the first problem and returns no settings, but
+//! `hearth config` needs the valid ones, so that the user can repair the others one by one. So this
+//! tries each entry on its own. Nothing here quotes a line, because an address may contain a
+//! password.
 
 use serde::Deserialize as _;
 use toml::de::{DeTable, DeValue};
