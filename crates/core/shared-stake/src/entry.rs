@@ -74,8 +74,8 @@ pub struct Note {
     /// The most recently executed proposals, newest first. They need no signatures, because the
     /// receiver compares each one's hash with the Safe's execution logs.
     pub executed: Vec<Proposal>,
-    /// What the sender's member still owes, after their finalized payments and their claim. Version
-    /// 0.2.0 doesn't send this.
+    /// What the sender's member still owes, after their finalized payments and their claim. Missing
+    /// in notes that were signed before version 0.3.0.
     pub still_owed: Option<Wei>,
 }
 

@@ -17,8 +17,7 @@
 //! member's overpayment, and must confirm that it isn't. Paying out 2.0 here has an excess of 1.2.
 //!
 //! If another tool has paid the members unevenly, payouts leave enough common money for those who
-//! are behind. Once only that is left, the next payout is a *catch-up*, which pays just them. The
-//! two are separate, because version 0.2.0 doesn't accept both in one batch.
+//! are behind. Once only that is left, the next payout is a *catch-up*, which pays just them.
 
 use hearth_types::Wei;
 
@@ -131,8 +130,8 @@ impl Rules<'_> {
             findings.warnings.push(Warning::ByShares);
         }
 
-        // A payout that takes the money for a catch-up isn't refused, because version 0.2.0
-        // proposes such payouts, and nodes with different histories could block each other.
+        // A payout that takes the money for a catch-up isn't refused, because nodes with different
+        // histories could block each other.
         let takes_arrears = total > self.common_beyond_arrears();
         let members = self.state.roster.wallets().into_iter().zip(&self.head_totals.members);
         for (wallet, member) in members {

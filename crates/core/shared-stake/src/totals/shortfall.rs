@@ -150,8 +150,7 @@ impl Totals {
     pub(crate) fn can_refund(&self, amounts: &[Wei]) -> bool {
         let mut needed = Wei::ZERO;
         for (member, wei) in self.members.iter().zip(amounts) {
-            // Version 0.2.0 pays arrears as part of a refund.
-            add(&mut needed, wei.saturating_sub(member.held).saturating_sub(member.arrears));
+            add(&mut needed, wei.saturating_sub(member.held));
         }
         needed <= self.assignable()
     }

@@ -108,7 +108,7 @@ fn difference_below_dust_keeps_the_payout_proportional() {
     assert_eq!(review.required_checks, []);
 }
 
-/// Version 0.2.0 proposes such a payout.
+/// A node that lacks the history proposes such a payout.
 #[test]
 fn proportional_payout_asks_about_the_member_who_is_behind_and_about_everything_else() {
     let mut world = last_member_left_behind();
