@@ -42,7 +42,6 @@ describe("the check of an operator's beacon node", () => {
   const checks: Record<ChainCheck, boolean> = {
     following: false,
     not_reported: false,
-    older_version: false,
     unknown: true,
     no_execution: true,
     syncing: true,

@@ -181,11 +181,6 @@ test("a missed duty reaches no stage after the failed one", () => {
   expect(kinds.slice(kinds.indexOf("failed") + 1).every((kind) => kind === "unreached")).toBe(true);
 });
 
-test("the first stage of a duty has no time if a node of an earlier version reports none", () => {
-  const trace = { ...sent.trace, fetched_ms: undefined as unknown as null };
-  expect(steps({ ...sent, trace })[0]).toEqual({ stage: "fetch", kind: "passed", atMs: null });
-});
-
 test("an operator's name is no formula in a spreadsheet", () => {
   const outcome = { ...missed.outcome, sentence: '=HYPERLINK("x"), and more' } as DutyRecord["outcome"];
   expect(dutiesCsv([{ ...missed, outcome }])).toContain(`"'=HYPERLINK(""x""), and more"`);
@@ -270,23 +265,13 @@ describe("before a deposit", () => {
     ["proven", true, false],
     ["confirmed", true, false],
     ["not_reported", false, true],
-    ["older_version", false, true],
     ["in_validator_client", false, true],
     ["other_lock", false, false],
     ["no_key_share", false, false],
   ] as const)("an operator with lock state %s has its own text", (lock, same, word) => {
     expect([isSame(seat(3, lock)), needsConfirmation(seat(3, lock))]).toEqual([same, word]);
     const words = (
-      [
-        "unknown",
-        "proven",
-        "confirmed",
-        "not_reported",
-        "older_version",
-        "in_validator_client",
-        "other_lock",
-        "no_key_share",
-      ] as const
+      ["unknown", "proven", "confirmed", "not_reported", "in_validator_client", "other_lock", "no_key_share"] as const
     ).map((other) => lockWord(seat(3, other)));
     expect(words.filter((one) => one === lockWord(seat(3, lock)))).toHaveLength(1);
   });
@@ -313,9 +298,9 @@ describe("before a deposit", () => {
 
   test("only validators that need the deposit are named", () => {
     const deposits = ["0xa", "0xb"].map((pubkey) => ({ pubkey, withdrawal_address: "0x", amount: "32000000000" }));
-    const named = (known: { validators?: string[] }) => neededDeposits(known, { deposits }).map(({ pubkey }) => pubkey);
+    const named = (known: { validators: string[] }) => neededDeposits(known, { deposits }).map(({ pubkey }) => pubkey);
     expect(named({ validators: ["0xb"] })).toEqual(["0xb"]);
-    expect(named({}), "an earlier version of the node").toEqual(["0xa", "0xb"]);
+    expect(named({ validators: [] }), "the chain hasn't been read").toEqual(["0xa", "0xb"]);
   });
 
   test("the limits of a stake are in the currency of the network", () => {

@@ -52,7 +52,6 @@ pub struct DepositReply {
     pub top_up: Option<String>,
     /// Lido's web page, if Lido provides the stake. In that case no operator may deposit, and the
     /// files are meant to be uploaded to that page.
-    #[serde(default)]
     pub lido: Option<String>,
     /// Why the node is withholding the files, in full sentences.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -99,7 +98,6 @@ pub struct DepositDetail {
 /// State of a cluster's deposit.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
-#[serde(default)]
 pub struct DepositView {
     /// Next step, according to the chain.
     pub step: DepositStep,
@@ -253,7 +251,6 @@ pub struct ConfirmOperatorRequest {
     /// `false` withdraws the confirmation.
     pub confirmed: bool,
     /// `true` if the confirmation is about the backup. By default, it's about the lock.
-    // Earlier versions of the node reject unknown fields, so this one is omitted when it's `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub backup: Option<bool>,
@@ -308,7 +305,6 @@ pub struct SignDepositsRequest {
     pub amounts: Vec<Gwei>,
     /// The hash that `plan_deposits` returned. If the deposits now have a different hash, the node
     /// signs nothing. By default, this isn't checked.
-    // Earlier versions of the node reject unknown fields, so this one is omitted when it's `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional, type = "string"))]
     pub seen: Option<Root>,
@@ -384,8 +380,6 @@ pub enum LockCheck {
     Confirmed,
     /// The operator doesn't run Hearth, so their node can't provide a proof.
     NotReported,
-    /// The operator's version of Hearth is too old to provide a proof.
-    OlderVersion,
     /// The operator's key share is in a validator client, which can't provide a proof.
     InValidatorClient,
     /// The operator's node has another lock.
@@ -402,7 +396,7 @@ impl LockCheck {
 
     /// Whether the node can't provide a proof, so that the user has to ask the operator.
     pub const fn needs_manual_check(self) -> bool {
-        matches!(self, Self::NotReported | Self::OlderVersion | Self::InValidatorClient)
+        matches!(self, Self::NotReported | Self::InValidatorClient)
     }
 }
 
@@ -428,8 +422,6 @@ pub enum ChainCheck {
     Incompatible,
     /// The operator doesn't run Hearth, so their node doesn't report this.
     NotReported,
-    /// The operator's version of Hearth does not report this.
-    OlderVersion,
 }
 
 impl ChainCheck {
@@ -448,12 +440,12 @@ impl ChainCheck {
 
     /// Whether the operator's node can't report this, so that the user has to ask the operator.
     pub const fn needs_manual_check(self) -> bool {
-        matches!(self, Self::NotReported | Self::OlderVersion)
+        matches!(self, Self::NotReported)
     }
 
     /// Whether a deposit must wait for this operator.
     pub const fn prevents_deposit(self) -> bool {
-        !matches!(self, Self::Following | Self::NotReported | Self::OlderVersion)
+        !matches!(self, Self::Following | Self::NotReported)
     }
 }
 

@@ -85,9 +85,6 @@ pub struct OldHistoryView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub warning: Option<String>,
-    /// The numbers of the operators whose version of Hearth ignores the sent history. They have to
-    /// import the file by hand.
-    pub outdated: Vec<u8>,
 }
 
 /// Database with the signing history of a validator client.

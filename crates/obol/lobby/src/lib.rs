@@ -11,6 +11,7 @@
 //! invite         the signed link that invites someone to one seat
 //! committee      the same for a seat in an SSV committee
 //! message        the participants' reports and the organizer's replies
+//! version        the version of Hearth that a node announces, and the check of it
 //! contribution   random bytes from every node, so that no one can choose the six words
 //! organizer      the organizer's state: the seats, the definition and the start
 //! seat           one seat, as the organizer stores it
@@ -36,6 +37,7 @@ mod organizer;
 mod participant;
 mod seat;
 mod terms;
+mod version;
 
 pub use change::{ClusterChange, ConnectionKey, ExpectedOperator, Numbering};
 pub use contribution::Contributions;
@@ -50,6 +52,7 @@ pub use organizer::{CannotStart, Organizer};
 pub use participant::{JoinError, Participant, ReplyEffect};
 pub use seat::{Seat, SeatAccess};
 pub use terms::{ClusterTerms, Difference, Field, SharedTerms, SplitTerms};
+pub use version::{announced_version, decode_version};
 
 /// Maximum length of a cluster's or an operator's name, in bytes.
 pub const NAME_BYTES: usize = 40;

@@ -19,16 +19,9 @@ use crate::{MAX_OPERATORS, NAME_BYTES};
 
 /// Protocol id.
 pub const LOBBY_PROTOCOL_ID: &str = "/hearth/gathering/1.0.0";
-/// Version of the messages. In version 1, whose messages contain no version, the organizer alone
-/// created the definition.
+/// Version of the messages. Hearth 0.3.0 requires it, but this version only checks the one in
+/// [`ParticipantStatus::version`].
 pub(crate) const MESSAGE_VERSION: u8 = 4;
-/// First version that raises the threshold when an operator is added.
-pub(crate) const FIRST_VERSION_RAISING_THRESHOLD: u8 = 3;
-/// First version that imports the signing history of a split.
-pub(crate) const FIRST_VERSION_IMPORTING_HISTORY: u8 = 4;
-/// Oldest version that can take part. Adding an operator needs a later one, because this version
-/// wouldn't raise the threshold.
-pub(crate) const OLDEST_MESSAGE_VERSION: u8 = 2;
 /// Longest message, in bytes. A definition of 1,000 validators has about 200 KiB.
 pub const FRAME_BYTES: usize = 1 << 20;
 /// Longest address, in bytes. A multiaddr through a relay has about 150.
@@ -146,7 +139,7 @@ pub struct Report {
     /// Whether the participant is giving up its seat.
     #[n(5)]
     pub leaving: bool,
-    /// The participant's message version; `None` is version 1.
+    /// The participant's message version.
     #[n(6)]
     pub(crate) version: Option<u8>,
     /// Hash of the random bytes that the node will contribute to the definition. Only sent while it
@@ -270,7 +263,7 @@ pub enum OrganizerReply {
         /// The organizer's clock, in Unix milliseconds.
         #[n(4)]
         now_ms: u64,
-        /// Message version of the organizer's node; `None` is version 1.
+        /// Message version of the organizer's node.
         #[n(5)]
         version: Option<u8>,
         /// The nodes' contributions. Only sent to a participant that doesn't have the definition.

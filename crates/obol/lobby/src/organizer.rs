@@ -9,7 +9,6 @@
 //! definition, so that everyone has to confirm again.
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
-use hearth_obol::change::Change;
 use hearth_obol::cluster::{Definition, PlanError, timestamp_text};
 use hearth_obol::enr::{Enr, EnrError};
 use hearth_text::text;
@@ -22,17 +21,12 @@ use crate::change::{ClusterChange, ExpectedOperator, Numbering, PlannedChange};
 use crate::contribution::{Bytes32, Contribution, Contributions, draft_of, hash_of};
 use crate::invite::Invite;
 use crate::message::{
-    Check, FIRST_VERSION_IMPORTING_HISTORY, FIRST_VERSION_RAISING_THRESHOLD, Kind, MESSAGE_VERSION,
-    OLDEST_MESSAGE_VERSION, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed,
+    Check, Kind, MESSAGE_VERSION, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed,
     SeatState, verify_seat_proof,
 };
 use crate::seat::{Seat, SeatAccess};
 use crate::terms::ClusterTerms;
-
-/// Text that a participant with an older version of Hearth sees in place of the cluster's name. Old
-/// versions show only the name of a refused plan.
-const UPDATE_NOTICE: &str =
-    "\"this Hearth is too old: update Hearth on both computers, and the seat is still yours\"";
+use crate::version::{announced_version, is_compatible};
 
 /// The lobby as the organizer stores it. Encoded fields must survive a restart.
 #[derive(Clone, Debug, Encode, Decode)]
@@ -211,9 +205,9 @@ impl Organizer {
         self.contributions.as_ref().is_some_and(Contributions::are_from_all)
     }
 
-    /// Discards the definition if it has no contributions. Older versions of Hearth let the
-    /// organizer create it alone, so its words prove nothing to the others.
-    pub fn discard_legacy_definition(&mut self) {
+    /// Migrates a stored lobby. Early builds let the organizer create the definition alone, so its
+    /// words prove nothing to the others. Such a definition is discarded.
+    pub fn migrate(&mut self) {
         if self.definition.is_some() && self.contributions.is_none() {
             self.reset_agreement();
         }
@@ -334,7 +328,6 @@ impl Organizer {
             Some(_) | None => {}
         }
 
-        let oldest_version = self.oldest_supported_version();
         let Ok(place) = self.assignable_seat(seat) else {
             return OrganizerReply::Refused(Refusal::NoSeat);
         };
@@ -344,14 +337,13 @@ impl Organizer {
             self.reset_agreement();
             return OrganizerReply::Refused(Refusal::NoSeat);
         }
-        if report.version.is_none_or(|version| version < oldest_version) {
+        if !is_compatible(&report.status.version) {
             place.outdated = true;
             return self.reply_outdated(now);
         }
 
         let is_newly_seated = place.record.is_none();
         place.outdated = false;
-        place.version = report.version;
         place.record = Some(report.record);
         report.status.trim();
         place.status = report.status;
@@ -381,16 +373,6 @@ impl Organizer {
         }
 
         self.reply(report.has, report.revealed.map(|revealed| revealed.basis), now)
-    }
-
-    /// Oldest message version that a participant may use.
-    fn oldest_supported_version(&self) -> u8 {
-        let change = self.change.as_ref().and_then(|planned| planned.change.kind());
-        if matches!(change, Some(Change::Grow(_))) {
-            FIRST_VERSION_RAISING_THRESHOLD
-        } else {
-            OLDEST_MESSAGE_VERSION
-        }
     }
 
     fn store_commitment(&mut self, seat: u8, commitment: Option<Bytes32>) {
@@ -526,16 +508,6 @@ impl Organizer {
         invited.all(|seat| seat.status.last_ceremony >= self.ceremony)
     }
 
-    /// Seats whose version of Hearth would ignore the signing history when existing validator keys
-    /// are split.
-    pub fn seats_without_import(&self) -> Vec<u8> {
-        let participants = (1..).zip(&self.seats).skip(1).filter(|(_, seat)| seat.record.is_some());
-        participants
-            .filter(|(_, seat)| seat.version < Some(FIRST_VERSION_IMPORTING_HISTORY))
-            .map(|(number, _)| number)
-            .collect()
-    }
-
     /// Public state of all seats.
     pub fn states(&self, now: UnixMillis) -> Vec<SeatState> {
         let state = |seat: &Seat| SeatState {
@@ -548,7 +520,13 @@ impl Organizer {
             here: seat.is_online(now),
             status: ParticipantStatus { checks: seat.checks(), ..seat.status.clone() },
         };
-        self.seats.iter().map(state).collect()
+        let mut states = Vec::from_iter(self.seats.iter().map(state));
+
+        // The stored status may be from before an update.
+        if let Some(own) = states.first_mut() {
+            own.status.version = announced_version();
+        }
+        states
     }
 
     /// Stores the organizer's check results for a seat. They replace the operator's own.
@@ -606,18 +584,16 @@ impl Organizer {
         draft.to_json().ok()
     }
 
-    /// Creates a reply for a participant whose version is too old. Version 1 would accept any
-    /// definition that matches the invitation, so it gets one that doesn't, and whose name tells
-    /// the operator to update.
+    /// Creates a reply for a participant whose version is too old. It has no plan, and the failed
+    /// check of that participant's seat tells its operator to update.
     fn reply_outdated(&self, now: UnixMillis) -> OrganizerReply {
-        let unusable_plan = self.terms.unusable_definition(UPDATE_NOTICE);
         OrganizerReply::Seated {
             seats: self.states(now),
-            hash: hash_of(&unusable_plan).map(|hash| *hash.as_bytes()),
-            definition: unusable_plan.to_json().ok(),
+            hash: None,
+            definition: None,
             ceremony: 0,
             now_ms: now.get(),
-            version: None,
+            version: Some(MESSAGE_VERSION),
             contributions: None,
             change: None,
             history: None,

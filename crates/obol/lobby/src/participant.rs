@@ -18,11 +18,12 @@ use crate::change::ClusterChange;
 use crate::contribution::{Bytes32, Contribution, Contributions, hash_of};
 use crate::invite::Invite;
 use crate::message::{
-    Check, CheckKind, MESSAGE_VERSION, OLDEST_MESSAGE_VERSION, OrganizerReply, ParticipantStatus,
-    Refusal, Report, Revealed, SeatState, prove,
+    Check, CheckKind, MESSAGE_VERSION, OrganizerReply, ParticipantStatus, Refusal, Report,
+    Revealed, SeatState, prove,
 };
 use crate::organizer::CannotStart;
 use crate::terms::{Difference, Field, has_seat};
+use crate::version::{announced_version, is_compatible};
 
 /// The lobby as a participant knows it. Encoded fields must survive a restart.
 #[derive(Clone, Debug, Encode, Decode)]
@@ -54,9 +55,6 @@ pub struct Participant {
     /// The draft for which this node has revealed its random bytes.
     #[cbor(skip)]
     draft: Option<Draft>,
-    /// Whether the organizer's node runs an older version of Hearth.
-    #[cbor(skip)]
-    outdated: bool,
     /// The organizer's change of a cluster.
     #[cbor(skip)]
     change: Option<ClusterChange>,
@@ -95,8 +93,7 @@ pub enum JoinError {
     /// The reply cannot be read.
     #[error("{}", text!("lobby.unreadable"))]
     Unreadable,
-    /// The organizer runs an old version that creates the definition alone, so matching words
-    /// wouldn't prove that everyone has the same one.
+    /// The organizer's version of Hearth is too old.
     #[error("{}", text!("lobby.organizerOutdated"))]
     Outdated,
     /// A seat of a shared stake belongs to a node that takes no part in the lobby, and so never
@@ -122,7 +119,6 @@ impl Participant {
             contributions: None,
             own: None,
             draft: None,
-            outdated: false,
             change: None,
             planned: None,
             history: None,
@@ -175,15 +171,8 @@ impl Participant {
         self.contributions.as_ref().is_some_and(Contributions::are_from_all)
     }
 
-    /// Whether the organizer's node runs an older version of Hearth, which cannot form a cluster
-    /// with this one.
-    pub const fn is_organizer_outdated(&self) -> bool {
-        self.outdated
-    }
-
-    /// Discards the definition if it has no contributions. Older versions of Hearth let the
-    /// organizer create it alone, so its words prove nothing.
-    pub fn discard_legacy_definition(&mut self) {
+    /// Migrates a stored lobby, as [`Organizer::migrate`](crate::Organizer::migrate) does.
+    pub fn migrate(&mut self) {
         if self.definition.is_some() && self.contributions.is_none() {
             self.reset_agreement();
         }
@@ -204,7 +193,7 @@ impl Participant {
         Some(Report {
             record: self.record.clone(),
             proof: prove(key, &organizer, &seat_key.public()),
-            status: self.status.clone(),
+            status: ParticipantStatus { version: announced_version(), ..self.status.clone() },
             has: self.hash().map(|hash| *hash.as_bytes()),
             sent_ms: now.get(),
             leaving,
@@ -234,7 +223,7 @@ impl Participant {
                 definition: draft,
                 ceremony,
                 now_ms,
-                version,
+                version: _,
                 contributions,
                 change,
                 history,
@@ -248,8 +237,9 @@ impl Participant {
                 let ahead_ms = now_ms.saturating_sub(now.get());
                 self.clock_offset_ms = Some(behind_ms.max(ahead_ms));
 
-                self.outdated = version.is_none_or(|version| version < OLDEST_MESSAGE_VERSION);
-                if self.outdated {
+                if let Some(organizer) = self.seats.first()
+                    && !is_compatible(&organizer.status.version)
+                {
                     self.reset_agreement();
                     return Err(JoinError::Outdated);
                 }

@@ -37,7 +37,7 @@ pub struct Seat {
     /// Results of the checks that the organizer's node has run for this seat.
     #[cbor(skip)]
     pub(crate) found: Vec<Check>,
-    /// Whether its node runs an older version of Hearth, which cannot form a cluster with this one.
+    /// Whether its node's version of Hearth is too old to take the seat.
     #[cbor(skip)]
     pub(crate) outdated: bool,
     /// Hash of the random bytes that its node will contribute.
@@ -46,9 +46,7 @@ pub struct Seat {
     /// Record of the only node that may take the seat. `None`: any node with the invitation.
     #[n(4)]
     pub(crate) expected: Option<String>,
-    /// Message version of its last report. Missing in earlier versions.
-    #[n(5)]
-    pub(crate) version: Option<u8>,
+    // Number 5 was the message version of its last report.
 }
 
 /// Who may take a seat.
@@ -92,7 +90,6 @@ impl Seat {
             outdated: false,
             commitment: None,
             expected: None,
-            version: None,
         }
     }
 

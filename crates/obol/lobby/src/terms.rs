@@ -9,9 +9,7 @@ use std::collections::BTreeSet;
 
 use hearth_crypto::PublicKey;
 use hearth_crypto::k1::{NodePublicKey, checksum_address};
-use hearth_obol::cluster::{
-    Addresses, Creator, Definition, DkgAlgorithm, Plan, PlanError, Version,
-};
+use hearth_obol::cluster::{Creator, Definition, DkgAlgorithm, Plan, PlanError, Version};
 use hearth_obol::enr::Enr;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, ForkVersion, Network};
@@ -205,31 +203,6 @@ impl ClusterTerms {
         plan.for_ceremony(records, usize::try_from(self.validators).unwrap_or(usize::MAX))
     }
 
-    /// Creates a definition that no invitation matches. Old versions of Hearth refuse it and show
-    /// only its name, so `name` can carry a message to their users.
-    pub(crate) fn unusable_definition(&self, name: &str) -> Definition {
-        Definition {
-            version: Version::LATEST,
-            name: name.to_owned(),
-            creator: Creator::default(),
-            operators: Vec::new(),
-            uuid: String::new(),
-            timestamp: String::new(),
-            num_validators: 0,
-            threshold: self.threshold.into(),
-            shared_addresses: Addresses::default(),
-            validators: Vec::new(),
-            dkg_algorithm: String::new(),
-            fork_version: self.fork_version.to_vec(),
-            deposit_amounts: None,
-            consensus_protocol: String::new(),
-            target_gas_limit: 0,
-            compounding: false,
-            config_hash: vec![0; 32],
-            definition_hash: vec![0; 32],
-        }
-    }
-
     /// Checks that a definition matches these parameters and that no wallet signed it. The
     /// operators, the timestamp and the identifier are not compared.
     pub fn check(&self, definition: &Definition) -> Result<(), Difference> {
@@ -259,7 +232,7 @@ impl ClusterTerms {
         if *version != Version::V1_10 {
             require_equal(Field::Version, Version::LATEST.to_string(), version.to_string())?;
         }
-        require_equal(Field::Network, to_hex(&self.fork_version), to_hex(fork_version))?;
+        require_equal(Field::Network, hex::encode(self.fork_version), hex::encode(fork_version))?;
         require_equal(Field::Operators, self.operators.to_string(), operators.len().to_string())?;
         require_equal(Field::Threshold, self.threshold.to_string(), threshold.to_string())?;
         require_equal(Field::Validators, self.validators.to_string(), num_validators.to_string())?;
@@ -308,10 +281,6 @@ impl ClusterTerms {
 
 fn require_equal(field: Field, invited: String, found: String) -> Result<(), Difference> {
     if invited == found { Ok(()) } else { Err(Difference { field, invited, found }) }
-}
-
-fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Whether the node with this key has this seat of a definition. Seats count from one.

@@ -88,7 +88,7 @@ fn reply(
         definition: Some(draft.to_json().expect("it can be hashed")),
         ceremony: 0,
         now_ms: NOW.get(),
-        version: contributions.is_some().then_some(2),
+        version: Some(4),
         contributions,
     };
     OrganizerReply::decode(&minicbor::to_vec(wire).expect("it writes")).expect("an answer")
@@ -269,17 +269,15 @@ fn plans_by_one_author_with_equal_words_are_refused() {
         let wire = lobby.committed();
         let hash = plan.compute_definition_hash().ok();
         for (_, friend) in &mut lobby.friends {
-            assert_eq!(
-                friend.receive(reply(hash, &plan, None)),
-                Err(JoinError::Outdated),
-                "as in older versions"
-            );
             // Even with all commitments, Mallory alone chose the identifier of this plan.
             assert_eq!(
                 friend.receive(reply(hash, &plan, Some(wire.clone()))),
                 Err(JoinError::Unreadable)
             );
             assert_eq!(friend.participant.hash(), None);
+
+            let _ignored = friend.receive(reply(hash, &plan, None));
+            assert_eq!(friend.participant.hash(), None, "without any commitments");
         }
     }
 }

@@ -528,17 +528,6 @@ fn restart_keeps_the_definition_or_chooses_new_bytes() {
 }
 
 #[test]
-fn version_that_ignores_the_history_of_a_split_keeps_its_seat_and_is_named() {
-    let mut lobby = Lobby::ready();
-    // The version is the last field of a report after the definition.
-    let older =
-        [lobby.report(3).encode().strip_suffix(&[6, 4]).expect("version 4"), &[6, 3]].concat();
-    lobby.reply(3, Report::decode(&older).expect("a report"));
-    assert_eq!(lobby.organizer.begin(NOW), Ok(1));
-    assert_eq!(lobby.organizer.seats_without_import(), [3]);
-}
-
-#[test]
 fn history_is_ignored_without_a_split_and_has_a_size_limit() {
     let mut lobby = Lobby::ready();
     lobby.organizer.history = Some("{}".into());
@@ -549,37 +538,54 @@ fn history_is_ignored_without_a_split_and_has_a_size_limit() {
     assert_eq!(OrganizerReply::decode(&reply.encode()), None);
 }
 
+/// What versions 0.2.0 and 0.3.0 announce.
+const TOO_OLD: &str = "hearth/0.1.0+0_2_0";
+const OLDEST: &str = "hearth/0.1.0+0_3_0";
+
 #[test]
-fn older_version_on_either_side_must_update() {
-    // A participant with message version 1 compares the name first and shows both names.
+fn participant_gets_no_seat_until_it_has_updated_to_0_3_0() {
     let mut lobby = Lobby::new();
-    let older =
-        Report::decode(include_bytes!("older/report.cbor")).expect("old messages can be decoded");
-    let reply = lobby.reply(4, older);
-    let OrganizerReply::Seated { definition: Some(json), hash: Some(_), version: None, .. } = reply
-    else {
+    let mut report = lobby.report(4);
+    report.status.version = TOO_OLD.into();
+    let reply = lobby.reply(4, report.clone());
+    let OrganizerReply::Seated { seats, hash: None, definition: None, .. } = &reply else {
         panic!("{reply:?}");
     };
-    let unusable = Definition::from_json(json.as_bytes()).expect("old versions can read it");
-    let difference = terms().check(&unusable).expect_err("old versions refuse it");
-    assert_eq!(difference.field, Field::Name);
-    assert!(difference.to_string().contains("update Hearth on both computers"), "{difference}");
-    assert_eq!(lobby.organizer.seats()[3].record(), None, "the seat is still free");
-    let own_checks = lobby.organizer.states(NOW)[3].status.checks.clone();
+    let checks = &seats[3].status.checks;
     assert!(
-        matches!(&own_checks[..], [Check { kind: CheckKind::Version, good: false, .. }]),
-        "{own_checks:?}"
+        matches!(&checks[..], [Check { kind: CheckKind::Version, good: false, .. }]),
+        "{checks:?}"
     );
-    lobby.create_definition();
-    assert!(lobby.organizer.states(NOW)[3].status.checks.is_empty());
+    assert_eq!(lobby.organizer.seats()[3].record(), None, "the seat is still free");
 
-    let older = OrganizerReply::decode(include_bytes!("older/answer.cbor"))
-        .expect("old messages can be decoded");
-    let mut lobby = Lobby::seated();
-    assert_eq!(lobby.receive(4, older), Err(JoinError::Outdated));
-    let participant = &lobby.participants[2].1;
-    assert!(participant.is_organizer_outdated() && participant.hash().is_none());
-    assert!(JoinError::Outdated.to_string().contains("Update Hearth on both computers"));
+    report.status.version = OLDEST.into();
+    lobby.reply(4, report);
+    let seat = &lobby.organizer.states(NOW)[3];
+    assert!(seat.taken && seat.status.checks.is_empty(), "{seat:?}");
+}
+
+#[test]
+fn ceremony_does_not_start_if_a_seated_participant_goes_back_to_0_2_0() {
+    let mut lobby = Lobby::ready();
+    let mut report = lobby.report(3);
+    report.status.version = TOO_OLD.into();
+    lobby.reply(3, report);
+    assert!(matches!(lobby.organizer.begin(NOW), Err(CannotStart::NotFit { seat: 3, .. })));
+}
+
+#[test]
+fn participant_only_follows_an_organizer_from_0_3_0_on() {
+    for (version, expected) in
+        [(OLDEST, Ok(ReplyEffect::State)), (TOO_OLD, Err(JoinError::Outdated))]
+    {
+        let mut lobby = Lobby::seated();
+        let mut reply = lobby.reply(2, lobby.report(2));
+        if let OrganizerReply::Seated { seats, .. } = &mut reply {
+            seats[0].status.version = version.into();
+        }
+        assert_eq!(lobby.receive(2, reply), expected, "{version}");
+        assert_eq!(lobby.participants[0].1.hash().is_some(), expected.is_ok(), "{version}");
+    }
 }
 
 #[test]
@@ -596,8 +602,8 @@ fn lobby_of_an_older_version_continues_with_new_words() {
             && !organizer.has_all_contributions()
             && !participant.has_all_contributions()
     );
-    organizer.discard_legacy_definition();
-    participant.discard_legacy_definition();
+    organizer.migrate();
+    participant.migrate();
     assert_eq!((organizer.hash(), participant.hash()), (None, None));
     assert!(organizer.seats().iter().all(|seat| seat.record().is_some()), "all keep their seats");
     assert!(!participant.status().ready && participant.status().agreed.is_none());

@@ -61,8 +61,7 @@ pub(crate) fn peer_program(
 const fn reason_number(reason: IdleReason) -> u32 {
     match reason {
         IdleReason::Fault => 1,
-        // These two share a number, because earlier versions would read a new number as `Fault`.
-        // The receiver tells them apart by the `ChainAccess` in the same message.
+        // The receiver tells these two apart by the `ChainAccess` in the same message.
         IdleReason::BeaconNode | IdleReason::ExecutionClient => 2,
         IdleReason::Syncing => 3,
         IdleReason::SlashingProtection => 4,
@@ -80,8 +79,8 @@ pub(crate) fn idle_report(report: &SelfReport) -> IdleReport {
     }
 }
 
-/// Decodes a peer's self-report. Earlier versions send no `idle`, so the reason then comes from
-/// their access to the chain. An unknown reason counts as `Fault`.
+/// Decodes a peer's self-report. Without `idle`, the reason comes from its access to the chain.
+/// An unknown reason counts as `Fault`.
 pub(crate) fn self_report(
     idle: Option<IdleReport>,
     chain: Option<ChainAccess>,
@@ -112,7 +111,12 @@ fn describe_incompatibility(info: &PeerInfo, our_lock: LockHash) -> Option<Strin
     match info.compatibility() {
         Ok(()) => None,
         Err(Incompatible::Unreadable(version)) => Some(text!("misfit.unreadable", version)),
-        Err(Incompatible::Unsupported(version)) => Some(text!("misfit.tooOld", version)),
+        Err(Incompatible::Unsupported(version)) => {
+            Some(text!("misfit.tooOld", client = "Charon", version))
+        }
+        Err(Incompatible::OldHearth(version)) => {
+            Some(text!("misfit.tooOld", client = "Hearth", version))
+        }
     }
 }
 
@@ -261,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn execution_client_that_is_down_is_named_with_the_fields_of_earlier_versions() {
+    fn execution_client_that_is_down_is_told_apart_by_the_access_to_the_chain() {
         let idle = idle_report(&IdleReason::ExecutionClient.into());
         assert_eq!(idle, idle_report(&IdleReason::BeaconNode.into()));
         for (idle, chain, expected) in [

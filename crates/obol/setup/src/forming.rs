@@ -18,7 +18,6 @@ mod kept;
 mod keystores;
 mod lobby;
 mod lobby_connection;
-mod lobby_version;
 mod named;
 mod old_history;
 mod own_cluster;
@@ -109,9 +108,8 @@ struct LobbyState {
 /// A [`CheckedSplit`] in a variant proves that the validators to be split have passed their checks.
 #[derive(Debug)]
 pub enum LobbyOrder {
-    /// Only returns the state. Given a seat, the state includes the QR code of that seat's
-    /// invitation.
-    Show(Option<u8>),
+    /// Only returns the state.
+    Show,
     /// Starts a new cluster as its organizer, with the keys that it may split.
     Plan(PlanClusterRequest, Keystores, CheckedSplit),
     /// Gives the lobby the keys to split again. They're only held in memory, so a restart loses
@@ -190,7 +188,7 @@ impl FormingHandle {
         request: &OpenKeystoresRequest,
         check: impl FnOnce(Vec<ValidatorPubkey>) -> F,
     ) -> Result<OpenKeystoresReply, UiError> {
-        let lobby = self.state_after(LobbyOrder::Show(None)).await?;
+        let lobby = self.state_after(LobbyOrder::Show).await?;
         let planned = match lobby.shown.forming {
             Some(forming) if lobby.is_in_use => forming.plan.split,
             _ => Vec::new(),
@@ -265,13 +263,12 @@ impl FormingHandle {
         request: BeginCeremonyRequest,
         checks: &impl SplitChecks,
     ) -> Result<FormingReply, UiError> {
-        let split =
-            self.order(LobbyOrder::Show(None)).await?.forming.map(|forming| forming.plan.split);
+        let split = self.order(LobbyOrder::Show).await?.forming.map(|forming| forming.plan.split);
         let (checked, genesis_validators_root) =
             CheckedSplit::for_ceremony(checks, &split.unwrap_or_default()).await?;
 
         // Fetch the state again, because the lobby may have changed during the checks.
-        let forming = self.order(LobbyOrder::Show(None)).await?.forming;
+        let forming = self.order(LobbyOrder::Show).await?.forming;
         let networks = self.settings.in_effect().networks();
 
         // Reading years of history takes seconds. If the lobby task did that, all participants
@@ -364,9 +361,8 @@ async fn run_lobby(
         tokio::select! {
             () = stop.cancelled() => break,
             Some((order, reply)) = orders.recv() => {
-                let qr_code_seat = if let LobbyOrder::Show(seat) = order { seat } else { None };
                 let outcome = Box::pin(execute(&resources, &mut current, order)).await;
-                let forming = || current.as_ref().map(|lobby| lobby.show(qr_code_seat));
+                let forming = || current.as_ref().map(Lobby::show);
                 let state = outcome.map(|()| LobbyState {
                     shown: FormingReply { forming: forming() },
                     is_in_use: current.as_ref().is_some_and(is_in_use),
@@ -392,7 +388,7 @@ async fn execute(
     order: LobbyOrder,
 ) -> Result<(), UiError> {
     match order {
-        LobbyOrder::Show(_) => Ok(()),
+        LobbyOrder::Show => Ok(()),
         LobbyOrder::Plan(request, keystores, _checked) => {
             make_room(current).await?;
             let networks = resources.settings.in_effect().networks();
@@ -458,7 +454,7 @@ async fn execute(
         }
         LobbyOrder::BeginCeremony(request, history, checked) => {
             let lobby = require_lobby(current)?;
-            checked.require_keys(&lobby.show(None).plan.split)?;
+            checked.require_keys(&lobby.show().plan.split)?;
             lobby.check_execution_client(resources)?;
             lobby.check_split(request.keys_removed == Some(true))?;
             lobby.begin_ceremony(resources, history).await

@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 27;
+export const API_VERSION = 28;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -52,9 +52,9 @@ export const LOG_LEVELS: readonly LogLevel[] = ["error", "warn", "info", "debug"
 export const JUDGED_DUTIES: readonly DutyKind[] = ["proposer", "attester", "sync_message"];
 export const SIGNING_STATES: readonly OperatorState[] = ["here", "slow"];
 export const ABSENT_STATES: readonly OperatorState[] = ["not_signing", "dark"];
-export const ALLOWS_DEPOSIT: readonly ChainCheck[] = ["following", "not_reported", "older_version"];
+export const ALLOWS_DEPOSIT: readonly ChainCheck[] = ["following", "not_reported"];
 export const SAME_LOCK: readonly LockCheck[] = ["proven", "confirmed"];
-export const LOCK_NEEDS_MANUAL_CHECK: readonly LockCheck[] = ["not_reported", "older_version", "in_validator_client"];
+export const LOCK_NEEDS_MANUAL_CHECK: readonly LockCheck[] = ["not_reported", "in_validator_client"];
 export const BACKUP_DONE: readonly BackupCheck[] = ["confirmed", "tested"];
 export const BLOCKING_STAGES: readonly RequestStage[] = ["prepared", "sent", "in_block", "accepted"];
 export const OPEN_STAGES: readonly RequestStage[] = ["prepared", "sent", "in_block", "accepted", "queued"];
@@ -704,7 +704,7 @@ export type BuildersView = {
   /** This node's list, and those that the other operators share. */
   lists: Array<BuilderList>, };
 
-export type ChainCheck = "unknown" | "following" | "no_execution" | "syncing" | "no_beacon_node" | "offline" | "incompatible" | "not_reported" | "older_version";
+export type ChainCheck = "unknown" | "following" | "no_execution" | "syncing" | "no_beacon_node" | "offline" | "incompatible" | "not_reported";
 
 export type Change = { "part": "node", "now": NodeInfo } | { "part": "network", "now": NetworkView | null } | { "part": "beacons", "now": Array<BeaconView> } | { "part": "cluster", "now": ClusterView } | { "part": "clusters", "now": Array<ClusterView> } | { "part": "left_out", "now": Array<FailedCluster> } | { "part": "checks", "now": Array<Check> } | { "part": "channels", "now": Array<ChannelView> } | { "part": "telling", "now": NotificationSettings } | { "part": "alerts", "now": Array<Alert> } | { "part": "health", "now": Health };
 
@@ -1211,7 +1211,7 @@ export type ClusterView = {
   /** Operators that must be online to sign: enough for consensus and for a group signature. */
   needed: number,
   /** How many partial signatures make a group signature. The same number of operators must sign
- * an exit. Older nodes leave this at 0. */
+ * an exit. */
   threshold: number,
   /** The cluster's operators, in the order of the cluster definition. */
   seats: Array<OperatorStatus>,
@@ -1236,13 +1236,10 @@ export type ClusterView = {
   fee_wish: FeeRecipientProposal | null,
   /** Absences of its operators. */
   absences: AbsencesView,
-  /** The features that the cluster's runner supports. `None` from older nodes. */
-  features: Array<Feature> | null,
+  /** The features that the cluster's runner supports. */
+  features: Array<Feature>,
   /** Whether the settings list builders that the cluster's runner doesn't use. */
   ignores_builder_urls: boolean,
-  /** Whether the cluster is a committee, whose validators can belong to others. This is for older
- * clients, which don't know `features`. */
-  is_committee: boolean,
   /** Whether it is a committee in which no account of this node's owner has a validator. */
   for_customers: boolean,
   /** Whether to ask the owner which facts about this node the other operators may see. */
@@ -1338,7 +1335,7 @@ export type CommitteeReply = {
 export type CommitteeRequest = { "action": "show" } | { "action": "refresh" } | { "action": "plan", terms: CommitteeTerms,
   /** Name and addresses of this node, for friends. */
   seat: OwnSeat,
-  /** A local name for the committee. Older nodes reject this field. */
+  /** A local name for the committee. */
   name?: string, } | { "action": "join", link: string,
   /** Name and addresses of this node. */
   seat: OwnSeat, } | { "action": "reopen",
@@ -1374,8 +1371,6 @@ export type CommitteeSeat = {
   ready: boolean,
   /** Invitation to a free seat. Anyone with the link can take the seat. */
   link: string | null,
-  /** The link as a QR code. */
-  code: LinkCode | null,
   /** Words that this node still has to confirm for the seat. */
   words: Array<string>, };
 
@@ -1896,8 +1891,7 @@ export type Earned = {
   deposited: string,
   /** The number of hours whose earnings are unknown. The sums don't include them. */
   unknown_hours: number,
-  /** Whether some rewards couldn't be separated exactly from changes in stake. Older nodes don't
- * send this. */
+  /** Whether some rewards couldn't be separated exactly from changes in stake. */
   estimated?: boolean, };
 
 export type EarnedDay = {
@@ -2034,7 +2028,7 @@ export type FailedCluster = {
 
 export type FailureEffect = "continues" | "stops" | "wrong_chain";
 
-export type Feature = "own_validators" | "operator_key" | "signing_history" | "peer_checks" | "peer_addresses" | "key_shares" | "key_changes" | "deposits" | "exits" | "fee_recipient" | "builder_urls" | "absences" | "live_drills" | "duty_explanations" | "charter" | "descriptions" | "disclosure" | "unknown";
+export type Feature = "own_validators" | "operator_key" | "signing_history" | "peer_checks" | "peer_addresses" | "key_shares" | "key_changes" | "deposits" | "exits" | "fee_recipient" | "builder_urls" | "absences" | "live_drills" | "duty_explanations" | "charter" | "descriptions" | "disclosure";
 
 export type FeeAnnouncement = {
   /** Fee in ETH for a year and 32 ETH of stake. */
@@ -2167,9 +2161,7 @@ export type FormingReply = {
   /** A node forms one cluster at a time. */
   forming: Forming | null, };
 
-export type FormingRequest = {
-  /** Seat whose invitation is returned as a QR code as well. */
-  code_of: number | null, };
+export type FormingRequest = Record<symbol, never>;
 
 export type FormingSeat = {
   /** The seat's number, from one. */
@@ -2208,8 +2200,6 @@ export type FormingSeat = {
   /** A message to send to an operator who runs Charon, with the commands that they need to run
  * next. Only set on the organizer's node. */
   charon_message?: string,
-  /** The link as a QR code, if requested. */
-  code: LinkCode | null,
   /** Expiry of the invitation in Unix milliseconds. */
   expires_ms: number | null, };
 
@@ -2249,7 +2239,7 @@ export type GloasView = {
   other_blocks: Array<number>,
   /** Whether the owner uses builders, but has listed none. */
   lacks_builders: boolean,
-  /** Which builders the operators use. Absent from older nodes. */
+  /** Which builders the operators use. */
   builders?: BuildersView,
   /** Numbers of the connected operators whose nodes need the whole payload and the blobs in every
  * message about a block. */
@@ -2280,11 +2270,11 @@ export type HeartbeatView = {
   withheld: string | null, };
 
 export type Hello = {
-  /** [`PROTOCOL`] of the sender. */
+  /** Always 1. Hearth 0.3.0 disconnects from anything else, so it couldn't be restarted. */
   protocol: number,
   /** The sender's software version, for display. */
   build: string,
-  /** The sender's API level, which determines the enum variants that it can read. */
+  /** The sender's [`API_VERSION`]. */
   level: number,
   /** Kind of the sender. */
   role: Role, };
@@ -2476,7 +2466,7 @@ export type LiquidatedValidators = {
   /** Number of validators. */
   validators: number, };
 
-export type LockCheck = "unknown" | "proven" | "confirmed" | "not_reported" | "older_version" | "in_validator_client" | "other_lock" | "no_key_share";
+export type LockCheck = "unknown" | "proven" | "confirmed" | "not_reported" | "in_validator_client" | "other_lock" | "no_key_share";
 
 export type LogExplanation = {
   /** The event's [`LogLine::message`]. For lines read from a log file, it's the start of the
@@ -2686,7 +2676,7 @@ export type NextDeposit = { validator: string,
   /** Whether Hearth can build a transaction for the deposit. If not, only the deposit file is
  * available. */
   has_transaction: boolean,
-  /** Amount of each deposit in its file, in Gwei. `None`: the node has an earlier version. */
+  /** Amount of each deposit in its file, in Gwei. `None` if there is no file. */
   file_amount?: string,
   /** Controller of its withdrawal address. */
   controller: StakeAddressReply, };
@@ -2755,7 +2745,7 @@ export type NodeInfo = {
   awake: KeepAwake,
   /** Next good time to restart it; `None` while it has no duties. */
   restart: RestartTime | null,
-  /** The setup checklist. `None` until the clusters have been opened, and from older nodes. */
+  /** The setup checklist. `None` until the clusters have been opened. */
   setup?: SetupView,
   /** The owner's to-do list, most urgent first. `None` in the same cases as `setup`. */
   tasks?: Array<OwnerTask>,
@@ -2887,10 +2877,7 @@ export type OldHistoryView = {
   /** Sentences about the validators that the sent history protects. */
   summary?: string,
   /** Warning if the sent history lacks recent attestations. */
-  warning?: string,
-  /** The numbers of the operators whose version of Hearth ignores the sent history. They have to
- * import the file by hand. */
-  outdated: Array<number>, };
+  warning?: string, };
 
 export type OldKeyShare = "none" | "stopped" | "destroyed";
 
@@ -3408,7 +3395,7 @@ export type PrepareStakeReply = {
   transaction: Transaction | null,
   /** The deposit file, if that was asked for instead. */
   file?: PreparedFile,
-  /** Summary of the transaction. Missing from a node of an earlier version. */
+  /** Summary of the transaction. */
   sheet?: TransactionSheet, };
 
 export type PrepareStakeRequest = { kind: StakeKind,
@@ -4027,10 +4014,8 @@ export type SharedStakeView = {
   threshold: number,
   /** The risk of that threshold, in whole sentences. */
   risk: string, step: SharedStep,
-  /** The state and the next step: `headline`, followed by `detail`. */
-  summary: string,
-  /** One sentence. Earlier nodes send only `summary`. */
-  headline?: string,
+  /** The state or the next step, in one sentence. */
+  headline: string,
   /** The sentences below the headline. */
   detail?: string, obstacle: SharedObstacle | null,
   /** The Safe's latest transaction that matches no known proposal. It's reported for a week. */
@@ -4365,7 +4350,7 @@ export type SsvOperatorReply = {
   remaining: Array<string>,
   /** Sentences about the parts of the node that the backup doesn't include. */
   left_behind?: Array<string>,
-  /** Summary of the transaction. Missing from a node of an earlier version. */
+  /** Summary of the transaction. */
   sheet?: TransactionSheet, };
 
 export type SsvOperatorRequest = { "action": "create",
@@ -4450,7 +4435,7 @@ export type SsvPrepared = {
   phrase: string | null,
   /** The transaction for the owner's wallet. */
   transaction: Transaction,
-  /** Summary of the transaction. Missing from a node of an earlier version. */
+  /** Summary of the transaction. */
   sheet?: TransactionSheet, };
 
 export type SsvProgress = { task: SsvTaskKind,
@@ -4563,7 +4548,7 @@ export type SsvTransaction = {
   warnings: Array<string>,
   /** The transaction for the owner's wallet. */
   transaction: Transaction | null,
-  /** Summary of the transaction. Missing from a node of an earlier version. */
+  /** Summary of the transaction. */
   sheet?: TransactionSheet, };
 
 export type SsvValidator = { pubkey: string,
@@ -4734,7 +4719,7 @@ export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind"
   /** Code of its kind. */
   code: string, } | { "kind": "backup" } | { "kind": "backup_test" } | { "kind": "old_shares" } | { "kind": "deposit" } | { "kind": "shared_stake" } | { "kind": "activation" } | { "kind": "consolidation",
   /** Index of the validator whose stake moves. */
-  validator: string, } | { "kind": "step", step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" } | { "kind": "unknown" };
+  validator: string, } | { "kind": "step", step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" };
 
 export type TestBackupRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */

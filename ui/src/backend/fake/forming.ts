@@ -160,21 +160,21 @@ export class FakeForming {
     if (start?.shares === true) this.#plan = sharing(PLAN, { own_wallet: WALLETS[1] });
   }
 
-  show(codeOf: number | null): { forming: Forming | null } {
+  show(): { forming: Forming | null } {
     if (!this.#held) this.#advance();
-    return { forming: this.#plan === null ? null : this.#view(this.#plan, codeOf) };
+    return { forming: this.#plan === null ? null : this.#view(this.#plan) };
   }
 
   /** The cluster as the window has last seen it. */
   current(): Forming | null {
-    return this.#plan === null ? null : this.#view(this.#plan, null);
+    return this.#plan === null ? null : this.#view(this.#plan);
   }
 
   plan(request: PlanClusterRequest): { forming: Forming | null } {
     if (request.shared !== undefined) {
       this.#plan = sharing({ ...PLAN, name: request.name }, request.shared);
       this.#takeSeat(1, request.seat.nickname);
-      return this.show(null);
+      return this.show();
     }
     if (!/^0x[0-9a-fA-F]{40}$/.test(request.withdrawal_address)) {
       throw refusal(
@@ -204,7 +204,7 @@ export class FakeForming {
       split: request.split ?? [],
     };
     this.#takeSeat(1, request.seat.nickname);
-    return this.show(null);
+    return this.show();
   }
 
   /** Plans the change of an existing cluster. */
@@ -232,13 +232,13 @@ export class FakeForming {
     this.#numbers = [2, ...others, ...(joins ? [leaving[0] ?? operators] : [])];
     this.#plan = { ...PLAN, name: cluster.name, operators };
     this.#takeSeat(1, seat.nickname);
-    return this.show(null);
+    return this.show();
   }
 
   reach({ obol_relays, relay, one_home }: SetReachRequest): { forming: Forming | null } {
     if (obol_relays || relay !== null) this.#reach = RELAYED;
     else if (one_home === true) this.#reach = ONE_HOME;
-    return this.show(null);
+    return this.show();
   }
 
   /** Creates a node record for a cluster planned elsewhere. */
@@ -246,11 +246,11 @@ export class FakeForming {
     this.#plan = { ...PLAN, name: "", operators: 0 };
     this.#record = RECORD;
     this.#takeSeat(2, nickname);
-    return this.show(null);
+    return this.show();
   }
 
   define({ source }: SetDefinitionRequest): { forming: Forming | null } {
-    if (source === "") return this.show(null);
+    if (source === "") return this.show();
     if (source.includes("other")) {
       throw refusal("Send your node record to the plan's author, then use their updated plan.");
     }
@@ -275,7 +275,7 @@ export class FakeForming {
       taken: true,
       named: index !== 1,
     }));
-    return this.show(null);
+    return this.show();
   }
 
   read(text: string): InviteReply {
@@ -309,55 +309,55 @@ export class FakeForming {
     this.#plan = wallet === undefined ? PLAN : sharing(PLAN, { own_wallet: wallet });
     this.#record = null;
     this.#takeSeat(2, seat.nickname);
-    return this.show(null);
+    return this.show();
   }
 
   name({ seat, record, nickname }: AssignSeatRequest): { forming: Forming | null } {
     if (!record.trim().startsWith("enr:"))
       throw refusal("This isn't a valid node record (ENR): it must start with enr:.");
     this.#assign(seat, { nickname, taken: true, named: true });
-    return this.show(null);
+    return this.show();
   }
 
   reopen(seat: number): { forming: Forming | null } {
     this.#assign(seat, { link: (this.#seats[seat - 1]?.link ?? 0) + 1 });
-    return this.show(null);
+    return this.show();
   }
 
   agree(): { forming: Forming | null } {
     this.#own({ agreed: true });
-    return this.show(null);
+    return this.show();
   }
 
   ready(ready: boolean): { forming: Forming | null } {
     this.#own({ ready });
-    return this.show(null);
+    return this.show();
   }
 
   begin({ history }: BeginCeremonyRequest = {}): { forming: Forming | null } {
     this.#history = history ?? null;
     this.#begun = this.now();
     this.#forgetProblem();
-    return this.show(null);
+    return this.show();
   }
 
   /** Writes nothing: there is no disk here. */
   save(): { forming: Forming | null } {
-    return this.show(null);
+    return this.show();
   }
 
   leave(confirmed: boolean): { forming: Forming | null } {
     if (this.#begun !== null && this.#formed === null) {
       if (!confirmed) throw refusal("This will stop the key ceremony for all operators. Confirm to continue.");
       this.#fail("this operator stopped the key ceremony");
-      return this.show(null);
+      return this.show();
     }
     if (!confirmed && this.#formed === null)
       throw refusal("This will give up your seat and cancel the invitations. Confirm to continue.");
     this.#plan = null;
     this.#formed = null;
     this.#begun = null;
-    return this.show(null);
+    return this.show();
   }
 
   #start({ organizer, stage, held, step, problem, silent, unreachable, offline, failed, change }: FormingStart): void {
@@ -485,7 +485,7 @@ export class FakeForming {
     return this.#seats.every((seat) => seat.agreed || seat.named) ? "gathering" : "agreeing";
   }
 
-  #view(plan: ClusterPlan, codeOf: number | null): Forming {
+  #view(plan: ClusterPlan): Forming {
     const stage = this.#stage();
     const agreed = stage !== "inviting" && stage !== "defining" && stage !== "refused";
     const step = stage === "ceremony" ? Math.min(this.#step(), 7) : null;
@@ -502,7 +502,7 @@ export class FakeForming {
         : this.#record !== null || this.#seats.some((seat) => seat.named)
           ? [...WORDS, ...MORE_WORDS]
           : WORDS,
-      seats: this.#seats.map((seat, index) => this.#seat(seat, index + 1, step, codeOf)),
+      seats: this.#seats.map((seat, index) => this.#seat(seat, index + 1, step)),
       connected: !this.#refused && this.#reach !== OFFLINE,
       addresses: ["192.168.1.20:3611"],
       reach: this.#reach,
@@ -513,7 +513,7 @@ export class FakeForming {
           folder: this.keyFolder,
           validators: (this.#plan?.split ?? []).map((pubkey, at) => ({ pubkey, index: String(1_234_567 + at) })),
         },
-        old_history: { found: FOUND_HISTORY, sent: this.#history, outdated: [] },
+        old_history: { found: FOUND_HISTORY, sent: this.#history },
       }),
       silent: this.#silent,
       step,
@@ -523,7 +523,7 @@ export class FakeForming {
     };
   }
 
-  #seat(seat: Seat, number: number, step: number | null, codeOf: number | null): FormingSeat {
+  #seat(seat: Seat, number: number, step: number | null): FormingSeat {
     const { nickname, taken, agreed, ready, named } = seat;
     const invited = this.#me === 1 && number > 1 && !taken && this.#reach.way !== "none";
     const failed =
@@ -547,7 +547,6 @@ export class FakeForming {
         ? { charon_message: named ? "Run:\ncharon dkg" : "Run:\ncharon create enr" }
         : {}),
       link: invited ? `hearth://join/1/${`seat${number}v${seat.link}`.padEnd(420, "hEaRtHpHQ1z8Ka2_")}` : null,
-      code: invited && codeOf === number ? CODE : null,
       expires_ms: invited ? this.now() + 7 * 86_400_000 : null,
     };
   }
@@ -564,7 +563,7 @@ const FAILED: Record<SeatCheckKind, string> = {
   clock: "640 ms off from the organizer's clock",
   folder: "cannot write /home/sam/.local/share/hearth/clusters/5f3a9c1e: permission denied",
   disk: "12 MiB free",
-  version: "hearth 0.1.0, but the organizer runs hearth 0.2.0. Update whichever is older",
+  version: "running a version of Hearth that's too old. Update it to take this seat",
   reach: "isn't reachable, and neither is another operator, so the two can't connect. Forward a port or use a relay",
 };
 

@@ -5,9 +5,7 @@ import {
   BACKUP_DONE,
   LOCK_NEEDS_MANUAL_CHECK,
   SAME_LOCK,
-  type BackupCheck,
   type ClusterView,
-  type DepositCheck,
   type DepositDetail,
   type DepositFile,
   type DepositStep,
@@ -43,11 +41,11 @@ export function fileFor(step: DepositStep, files: readonly DepositFile[]): Depos
 }
 
 /**
- * Returns up to ten deposits from a file that still have to be made. Older nodes don't say which validators need a
- * deposit, so all of the file's deposits count as needed.
+ * Returns up to ten deposits from a file that still have to be made. If the node doesn't say which validators
+ * need a deposit, all of the file's deposits count as needed.
  */
 export function neededDeposits(
-  { validators = [] }: Partial<Pick<DepositView, "validators">>,
+  { validators }: Pick<DepositView, "validators">,
   { deposits }: Pick<DepositFile, "deposits">,
 ): readonly DepositDetail[] {
   const needed = validators.length === 0 ? deposits : deposits.filter(({ pubkey }) => validators.includes(pubkey));
@@ -74,11 +72,6 @@ export function areSent(pending: readonly Pick<FollowedRequest, "stage">[], vali
   return validators > 0 && pending.filter(({ stage }) => stage !== "prepared").length >= validators;
 }
 
-/** Builds the `overrides` field of a request. Older nodes reject that field, so it's left out if it would be empty. */
-export function overriding(overrides: DepositCheck[]): { overrides?: DepositCheck[] } {
-  return overrides.length === 0 ? {} : { overrides };
-}
-
 /**
  * Lists the ways to pay that the node's deposit check allows, best first:
  *
@@ -101,17 +94,12 @@ export function isSame(seat: OperatorStatus): boolean {
   return seat.me || SAME_LOCK.includes(seat.lock);
 }
 
-/** The state of another operator's backup. Older nodes don't send it, which doesn't show that there is one. */
-export function backupOf({ backup = "not_reported" }: Partial<Pick<OperatorStatus, "backup">>): BackupCheck {
-  return backup;
-}
-
 /**
  * Whether an operator's backup is tested or confirmed. Always true for this operator, whose backup is checked
  * separately.
  */
 export function hasBackup(seat: OperatorStatus): boolean {
-  return seat.me || BACKUP_DONE.includes(backupOf(seat));
+  return seat.me || BACKUP_DONE.includes(seat.backup);
 }
 
 /** Describes the state of an operator's cluster lock and key share, including what to do next. */
@@ -120,12 +108,12 @@ export function lockWord(seat: OperatorStatus): string {
 
   const state = t(`common.lockCheck.${seat.lock}`);
   if (!needsConfirmation(seat)) return state;
-  return `${state} ${t(seat.lock === "older_version" ? "lock.orCompare" : "lock.compare", { name: operatorName(seat) })}`;
+  return `${state} ${t("lock.compare", { name: operatorName(seat) })}`;
 }
 
 /** Describes the state of another operator's backup, including what to do next. */
 export function backupWord(seat: OperatorStatus, textOf = t): string {
-  const backup = backupOf(seat);
+  const { backup } = seat;
   const state = textOf(`common.backupCheck.${backup}`);
   if (BACKUP_DONE.includes(backup)) return state;
   return `${state} ${textOf("deposit.checkWith", { name: operatorName(seat) })}`;

@@ -7,7 +7,6 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import { seatName } from "../forming/words";
   import { isServerCopy, PRIVATE_FOLDER } from "./server-copy";
 
   /**
@@ -19,10 +18,6 @@
   /** The path of the signing history file that was sent to the operators, or `null` if none was sent. */
   const sentHistoryPath = $derived(forming.old_history?.sent ?? null);
 
-  /** Operators whose version of Hearth is too old to receive the history automatically. */
-  const outdatedSeats = $derived(
-    forming.seats.filter((seat) => forming.old_history?.outdated.includes(seat.number) === true),
-  );
   const findQuery = new Query(useApp().backend, "find_keystores");
   onMount(() => void findQuery.ask({}));
 
@@ -54,12 +49,6 @@
       {/each}
     </div>
   </Disclosure>
-{:else if outdatedSeats.length > 0}
-  <p>
-    <strong>
-      {t("split.historyOutdated", { names: outdatedSeats.map((seat) => seatName(seat, forming.me)).join(", ") })}
-    </strong> <code class="box">{sentHistoryPath}</code>
-  </p>
 {:else}
   <p>{t("split.historySent")} {forming.old_history?.summary ?? ""}</p>
 {/if}

@@ -6,13 +6,12 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
-  import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
   import CharonMessage from "./CharonMessage.svelte";
   import Invite from "./Invite.svelte";
   import OpenSeats from "./OpenSeats.svelte";
   import OwnComputer from "./OwnComputer.svelte";
-  import { checkWord, isOrganizer, numberOf, reachOf, seatName, seatTitle, stays } from "./words";
+  import { checkWord, isOrganizer, numberOf, seatName, seatTitle, stays } from "./words";
 
   /**
    * Lists the seats that need attention while a cluster is being set up: free seats with their invitations, operators
@@ -45,7 +44,7 @@
   // Operators who stay in a changed cluster get a request in their app instead of a link. That request contains the
   // invitation, so it can't be sent until this node is reachable.
   const isRequestUnsent = $derived.by(() => {
-    const way = reachOf(forming)?.way;
+    const way = forming.reach.way;
     return isOrganizer(forming) && way !== undefined && !WORKING_WAYS.includes(way);
   });
   const requestStatus = $derived(isRequestUnsent ? t("seats.notAsked") : t("seats.asked"));
@@ -73,19 +72,13 @@
 
   /**
    * Returns the failed checks to show for a seat. In the waiting room ("gathering"), that's all of them. While
-   * inviting, only the version matters, because older versions can't compare words.
+   * inviting, only the version matters, because a node that's too old can't take a seat.
    */
   function failedChecks({ checks }: FormingSeat): FormingSeat["checks"] {
     return checks.filter(
       ({ good, kind }) =>
         !good && (forming.stage === "gathering" || (forming.stage === "inviting" && kind === "version")),
     );
-  }
-
-  /** Opens a seat's invitation dialog and requests its QR code. Pass `null` to close the dialog. */
-  function showInvitation(seat: number | null): void {
-    dialogSeatNumber = seat;
-    void model.show(seat);
   }
 </script>
 
@@ -94,14 +87,14 @@
     {const seat = $derived(forming.seats.find((one) => one.number === number && one.link !== null))}
     {#if seat !== undefined}
       {const kind = $derived(seat === firstFreeSeat ? "first" : "plain")}
-      {const isForCharon = $derived(offersCharon && changeIn(forming) === null && forCharon.includes(number))}
+      {const isForCharon = $derived(offersCharon && forming.change === null && forCharon.includes(number))}
       {#if isStaying(seat) || isForCharon}
         <Button
           kind="quiet"
           small
           label="{t('invite.instead')}: {seatTitle(seat, forming, changed)}"
           onclick={() => {
-            showInvitation(number);
+            dialogSeatNumber = number;
           }}
         >
           {t("invite.instead")}
@@ -112,7 +105,7 @@
           {kind}
           label={t(isOwn ? "ownSeat.openOf" : "invite.openOf", { seat: numberOf(seat) })}
           onclick={() => {
-            showInvitation(number);
+            dialogSeatNumber = number;
           }}
         >
           {t(isOwn ? "ownSeat.open" : "invite.open")}
@@ -147,7 +140,7 @@
     seat={dialogSeat}
     link={dialogSeat.link}
     onclose={() => {
-      showInvitation(null);
+      dialogSeatNumber = null;
     }}
   />
 {:else if dialogSeat !== undefined && dialogSeat.link !== null}
@@ -160,10 +153,10 @@
     {model}
     onassign={() => {
       assigningSeat = dialogSeatNumber;
-      showInvitation(null);
+      dialogSeatNumber = null;
     }}
     onclose={() => {
-      showInvitation(null);
+      dialogSeatNumber = null;
     }}
   />
 {/if}

@@ -92,8 +92,8 @@ impl<H: Host> StakeService<H> {
 
     /// Sends the announcements that are missing, and ends those whose deposits are finalized.
     ///
-    /// Also sends an announcement again if another deposit has raised the stake, because nodes of
-    /// an earlier version take that as its end.
+    /// Also sends an announcement again if another deposit has raised the stake, because the
+    /// announcement of a first deposit ends once that is finalized.
     pub(super) async fn update_announcements(
         &self,
         memory: &mut Memory,

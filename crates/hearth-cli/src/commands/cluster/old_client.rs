@@ -121,26 +121,16 @@ pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<Block> {
 fn history_delivery(history: &OldHistoryView) -> Vec<Block> {
     const IMPORT: &str = "hearth slashing import FILE";
 
-    let Some(file) = &history.sent else {
-        return vec![
-            Block::Own(format!(
-                "Warning: no operator has the old signing history. Export it, and run: {IMPORT}"
-            )),
-            Block::Verbatim(format!(
-                "Send the file to the other operators, who each run: {IMPORT}"
-            )),
-        ];
-    };
-    if history.outdated.is_empty() {
+    if history.sent.is_some() {
         return vec![Block::Own("Every operator has the old signing history.".to_owned())];
     }
 
-    vec![Block::Verbatim(format!(
-        "Warning: older versions of Hearth don't receive the old signing history.\n\
-         Send {} to operator {}, who should run: {IMPORT}",
-        plain(file),
-        Vec::from_iter(history.outdated.iter().map(u8::to_string)).join(", ")
-    ))]
+    vec![
+        Block::Own(format!(
+            "Warning: no operator has the old signing history. Export it, and run: {IMPORT}"
+        )),
+        Block::Verbatim(format!("Send the file to the other operators, who each run: {IMPORT}")),
+    ]
 }
 
 #[cfg(test)]
@@ -171,11 +161,7 @@ mod tests {
         for (history, part) in [
             (OldHistoryView::default(), "start it again"),
             (OldHistoryView::default(), "no operator has"),
-            (
-                OldHistoryView { warning: Some("It is old.".into()), ..sent.clone() },
-                "Warning: It is old.",
-            ),
-            (OldHistoryView { outdated: vec![2, 4], ..sent }, "sent.json to operator 2, 4"),
+            (OldHistoryView { warning: Some("It is old.".into()), ..sent }, "Warning: It is old."),
         ] {
             assert!(
                 next_steps(Some(&history)).iter().any(|block| block.text().contains(part)),

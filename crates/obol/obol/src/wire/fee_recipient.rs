@@ -12,9 +12,9 @@
 //! They need that time because Charon operators change the fee recipient with timestamped validator
 //! registrations, and whichever is later wins.
 //!
-//! Older Hearth versions use a counter as the revision. Those that send no confirmations stay below
-//! `FIRST_CONFIRMING_REVISION`, and their latest vote also counts as a confirmation. Those that
-//! confirm but don't use times stay below `FIRST_TIMED_REVISION`.
+//! Stored votes from version 0.1.0 may have a counter as their revision, and no migration can sign
+//! them again. Below `FIRST_CONFIRMING_REVISION`, such a vote also counts as a confirmation. Below
+//! `FIRST_TIMED_REVISION`, it has no time.
 //!
 //! Source: ADR 17.
 
@@ -54,8 +54,7 @@ struct Change {
 
 impl Change {
     /// Whether this is the placeholder address that withdraws a vote: 19 zero bytes and the
-    /// operator's share index. It differs for each operator, so that earlier versions never see a
-    /// majority for it.
+    /// operator's share index. It differs for each operator, so it never gets a majority.
     fn is_withdrawal(&self) -> bool {
         self.fee_recipient.as_bytes().starts_with(&[0; 19])
     }
@@ -97,12 +96,11 @@ struct Entry {
 struct VotesMessage {
     #[prost(message, repeated, tag = "1")]
     entries: Vec<Entry>,
-    /// Ignored by older versions.
     #[prost(message, repeated, tag = "2")]
     confirmations: Vec<Entry>,
 }
 
-/// Additional fields of votes that a node stores. Peers and earlier versions ignore them.
+/// Additional fields of votes that a node stores. Peers ignore them.
 #[derive(Clone, Copy, Eq, PartialEq, prost::Message)]
 struct StoredFields {
     /// When this node learned of the valid change, in seconds since 1970.
@@ -455,7 +453,7 @@ impl FeeRecipientVotes {
             operators.extend(confirmations.keys().copied());
         }
 
-        // Older versions send no confirmations, so their votes count as such.
+        // Votes that were signed before confirmations existed count as such.
         if let Some(signers) = self.signed.get(change) {
             for (operator, (revision, _)) in signers {
                 if *revision < FIRST_CONFIRMING_REVISION {

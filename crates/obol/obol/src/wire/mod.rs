@@ -54,7 +54,7 @@ pub use payload::Malformed;
 pub(crate) use peerinfo::release_of;
 pub use peerinfo::{
     CLIENT_NAME, ChainAccess, GloasSupport, IdleReport, Incompatible, PeerInfo, PeerInfoRejection,
-    announced_version,
+    announced_version, is_compatible_hearth,
 };
 pub use timing::{DutyGater, OutsideDutyWindow};
 

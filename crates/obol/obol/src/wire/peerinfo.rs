@@ -18,6 +18,8 @@ const WIRE_VERSION: &str = "v1.11.0";
 /// Oldest compatible Charon release, as (major, minor). There's no upper limit, because newer peers
 /// decide about compatibility themselves.
 const OLDEST_MINOR: (u64, u64) = (1, 0);
+/// Oldest compatible Hearth release, in a cluster and in a lobby.
+const OLDEST_HEARTH: (u64, u64) = (0, 3);
 /// The name by which Hearth identifies itself to peers.
 pub const CLIENT_NAME: &str = "hearth";
 const CHARON: &str = "charon";
@@ -35,6 +37,11 @@ const MAX_OFFSET_MS: i64 = 3_600_000;
 /// Version that we announce: a valid Charon version, followed by our own.
 pub fn announced_version() -> String {
     format!("{WIRE_VERSION}-{CLIENT_NAME}.{}", env!("CARGO_PKG_VERSION"))
+}
+
+/// Whether this node can work with a version of Hearth, such as `0.3.0`.
+pub fn is_compatible_hearth(version: &str) -> bool {
+    release_of(&format!("v{version}")) >= Some(OLDEST_HEARTH)
 }
 
 /// Whether a node can follow the chain through its beacon nodes, which it needs in order to perform
@@ -89,16 +96,15 @@ pub struct PeerInfo {
     pub presence: Vec<u8>,
     /// Latest statement of another instance with the receiver's node key; empty if none is known.
     pub duplicate_instance: Vec<u8>,
-    /// Whether the node follows the chain. `None` for other clients and earlier versions, which
-    /// don't report it.
+    /// Whether the node follows the chain. `None` for other clients, which don't report it.
     pub chain: Option<ChainAccess>,
     /// Public addresses of the operators to which the node is connected, as multiaddrs. **Not
     /// validated.** Empty in requests, and for other clients.
     pub peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
-    /// Number of the newest fork that the node signs for. 0 for other clients and earlier versions,
-    /// which don't report it.
+    /// Number of the newest fork that the node signs for. 0 for other clients, which don't report
+    /// it.
     pub latest_fork: u64,
-    /// Set if the node reports that it isn't signing. Other clients and earlier versions never do.
+    /// Set if the node reports that it isn't signing. Other clients never do.
     pub idle: Option<IdleReport>,
     /// Whether the node can read the short form of a block, and votes that leave their block out.
     pub reads_short_blocks: bool,
@@ -142,15 +148,13 @@ impl PeerInfo {
 
     /// Number of the newest fork that the peer supports. `None`: its version doesn't tell.
     pub fn latest_supported_fork(&self) -> Option<u64> {
-        let fulu = ForkName::Fulu.number();
         if self.client == CLIENT_NAME {
-            // Versions before Gloas don't send the number.
-            return Some(self.latest_fork.max(fulu));
+            return Some(self.latest_fork);
         }
 
         match release_of(&self.version)? {
             // Charon releases before 2.0 can't decode Gloas.
-            (..2, _) => Some(fulu),
+            (..2, _) => Some(ForkName::Fulu.number()),
             _ => None,
         }
     }
@@ -186,9 +190,12 @@ pub enum Incompatible {
     /// The text isn't a version number.
     #[error("{0:?} is not a version")]
     Unreadable(String),
-    /// The version is too old.
+    /// The version of Charon is too old.
     #[error("version {0} is not supported")]
     Unsupported(String),
+    /// The version of Hearth is too old.
+    #[error("Hearth {0} is not supported")]
+    OldHearth(String),
 }
 
 impl PeerInfo {
@@ -278,8 +285,11 @@ impl PeerInfo {
         (ahead - behind).clamp(-MAX_OFFSET_MS, MAX_OFFSET_MS)
     }
 
-    /// Whether the peer is compatible. Only Charon's version numbers are relevant.
+    /// Whether the peer is compatible. Only the version numbers of Hearth and Charon are known.
     pub fn compatibility(&self) -> Result<(), Incompatible> {
+        if self.client == CLIENT_NAME && !is_compatible_hearth(self.own_version()) {
+            return Err(Incompatible::OldHearth(self.own_version().to_owned()));
+        }
         if self.client != CHARON {
             return Ok(());
         }

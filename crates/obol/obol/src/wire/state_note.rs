@@ -111,7 +111,7 @@ struct BeaconNodes {
     #[prost(bool, tag = "4")]
     is_execution_ready: bool,
     /// Only present if the execution client is outdated: the newest fork that it has too, or 0.
-    /// `newest_fork_ms` stays the beacon nodes', because 0.2.0 checks deposits against it.
+    /// `newest_fork_ms` is still the beacon nodes'.
     #[prost(uint64, optional, tag = "5")]
     shared_fork_ms: Option<u64>,
 }
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn report_of_version_0_2_0_says_nothing_about_the_execution_client() {
+    fn execution_client_is_unknown_unless_it_is_reported() {
         // Field 4, with one usable beacon node of one, and a newest fork at 9 ms.
         let body = vec![0x22, 6, 0x08, 1, 0x10, 1, 0x18, 9];
         let read = StateNote::read(&Note { body: body.clone(), ..full(0).note(NOW) }).unwrap();
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn version_0_2_0_still_reads_the_beacon_nodes_newest_fork() {
+    fn outdated_execution_client_is_reported_with_both_forks() {
         let state = StateNote {
             beacon_nodes: Some((1, 1)),
             newest_fork: Some(UnixMillis::new(7)),

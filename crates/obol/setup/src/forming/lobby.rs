@@ -46,7 +46,7 @@ use hearth_home::folder::CLUSTERS;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{
     Check, CheckKind, ClusterTerms, Invite, JoinError, Organizer, Outcome, Participant,
-    ParticipantStatus, ReplyEffect,
+    ParticipantStatus, ReplyEffect, announced_version,
 };
 use hearth_obol::enr::Enr;
 use hearth_runtime::run_blocking;
@@ -62,7 +62,6 @@ use super::input::{LocalNode, local_node};
 use super::kept::{Side, StoredLobby};
 use super::keystores::Keys;
 use super::lobby_connection::{ConnectionEvent, LobbyConnection};
-use super::lobby_version::announced_version;
 use super::own_cluster::OwnCluster;
 use super::reach::{ProbeResult, ReservedPort};
 use super::route_search::RouteSearch;
@@ -608,21 +607,9 @@ impl Lobby {
             checks.insert(0, check);
         }
 
-        // Ask an outdated organizer to update. The hint goes in the version field, because older
-        // versions of Hearth don't display any other field that could carry it.
-        let is_organizer_outdated = match &self.side {
-            Side::Participant(participant) => participant.is_organizer_outdated(),
-            _ => false,
-        };
-        let version = if is_organizer_outdated {
-            concat!("hearth/", env!("CARGO_PKG_VERSION"), ": update yours as well").into()
-        } else {
-            announced_version()
-        };
-
         let status = ParticipantStatus {
             nickname: self.local.nickname.clone(),
-            version,
+            version: announced_version(),
             addresses: self.local.addresses.clone(),
             checks,
             last_ceremony: self.last_ceremony,

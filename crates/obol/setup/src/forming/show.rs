@@ -5,14 +5,14 @@ use hearth_api::forming::{
     AddressShare, ClusterChangeView, ClusterPlan, Forming, FormingSeat, FormingStage, SeatCheck,
     SeatCheckKind,
 };
-use hearth_api::qr_code::link_code;
-use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState, SplitTerms};
+use hearth_lobby::{
+    Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState, SplitTerms, decode_version,
+};
 use hearth_obol::cluster::weak_threshold;
 use hearth_publisher::publisher_value;
 use hearth_types::{Network, Networks, Threshold, ValidatorPubkey};
 
 use super::lobby::Lobby;
-use super::lobby_version::decode_version;
 use super::shared;
 use crate::planned::warning;
 pub(super) use crate::planned::{count, sanitize_name};
@@ -25,8 +25,8 @@ const SAVING_STEP: u8 = 6;
 /// Longest displayed text from another operator, in bytes.
 const TEXT_BYTES: usize = 300;
 
-/// Builds the view of the lobby. Only the seat `qr_code_seat` gets a QR code of its invitation.
-pub(super) fn forming(lobby: &Lobby, qr_code_seat: Option<u8>) -> Forming {
+/// Builds the view of the lobby.
+pub(super) fn forming(lobby: &Lobby) -> Forming {
     let states = lobby.seat_states();
     let view = lobby.plan_view();
     let hash = view.as_ref().map(|view| view.hash);
@@ -38,7 +38,7 @@ pub(super) fn forming(lobby: &Lobby, qr_code_seat: Option<u8>) -> Forming {
     };
     let seats = (1..=plan.operators).map(|number| {
         let state = states.get(usize::from(number - 1));
-        seat(lobby, number, state, hash, qr_code_seat == Some(number))
+        seat(lobby, number, state, hash)
     });
 
     let ceremony = lobby.ceremony();
@@ -103,14 +103,12 @@ fn stage(lobby: &Lobby, states: &[SeatState], hash: Option<hearth_types::Root>) 
     }
 }
 
-/// Builds the view of one seat. `state` is `None` while nothing is known about it, and `with_code`
-/// adds a QR code of its invitation.
+/// Builds the view of one seat. `state` is `None` while nothing is known about it.
 fn seat(
     lobby: &Lobby,
     number: u8,
     state: Option<&SeatState>,
     hash: Option<hearth_types::Root>,
-    with_code: bool,
 ) -> FormingSeat {
     let Some(SeatState { kind, taken, here, status }) = state else {
         return FormingSeat {
@@ -143,7 +141,6 @@ fn seat(
         version: hearth_api::text::plain(&decode_version(&status.version), NAME_BYTES),
         checks: status.checks.iter().map(check).collect(),
         step,
-        code: if with_code { link.as_ref().and_then(|(link, _)| link_code(link)) } else { None },
         expires_ms: link.as_ref().map(|(_, expires_ms)| *expires_ms),
         charon_message: lobby.charon_message(*kind, *taken, hash),
         page_link: link.as_ref().and_then(|(link, _)| page_link(JOIN_PAGE?, link)),

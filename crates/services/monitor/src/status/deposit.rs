@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_api::deposit::{BackupCheck, ChainCheck, LockCheck};
 use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
 
-use super::membership::CLIENT;
 use super::view_part::KeyShareCheck;
 
 /// What the operators have proved or reported, and what the user has confirmed, by operator number.
@@ -58,7 +57,6 @@ impl DepositFacts {
             None => ChainCheck::Unknown,
             Some(_) if seat.misfit.is_some() => ChainCheck::Incompatible,
             Some(Some(access)) => *access,
-            Some(None) if seat.client.as_deref() == Some(CLIENT) => ChainCheck::OlderVersion,
             Some(None) => ChainCheck::NotReported,
         }
     }
@@ -79,11 +77,8 @@ impl DepositFacts {
             Some(KeyShareCheck::OfAnotherCluster) => LockCheck::OtherLock,
             Some(KeyShareCheck::Missing) => LockCheck::NoKeyShare,
             Some(KeyShareCheck::InValidatorClient) => LockCheck::InValidatorClient,
-            Some(KeyShareCheck::Unable) => match seat.client.as_deref() {
-                None => LockCheck::Unknown,
-                Some(CLIENT) => LockCheck::OlderVersion,
-                Some(_) => LockCheck::NotReported,
-            },
+            Some(KeyShareCheck::Unable) if seat.client.is_none() => LockCheck::Unknown,
+            Some(KeyShareCheck::Unable) => LockCheck::NotReported,
         };
 
         let confirmed = self.confirmed.contains(&seat.number);
@@ -95,6 +90,7 @@ impl DepositFacts {
 mod tests {
     use hearth_api::deposit::DepositQueue;
 
+    use super::super::membership::CLIENT;
     use super::*;
 
     fn seat(client: Option<&str>, state: OperatorState) -> OperatorStatus {
@@ -146,13 +142,6 @@ mod tests {
                 seat(hearth, here),
                 Some(KeyShareCheck::InValidatorClient),
                 LockCheck::InValidatorClient,
-                LockCheck::Confirmed,
-            ),
-            (
-                "older",
-                seat(hearth, here),
-                Some(KeyShareCheck::Unable),
-                LockCheck::OlderVersion,
                 LockCheck::Confirmed,
             ),
             (
@@ -225,7 +214,6 @@ mod tests {
                 Some(Some(NoBeaconNode)),
                 ChainCheck::NoBeaconNode,
             ),
-            ("an older version", seat(hearth, here), Some(None), ChainCheck::OlderVersion),
             ("charon", seat(charon, here), Some(None), ChainCheck::NotReported),
             (
                 "incompatible",

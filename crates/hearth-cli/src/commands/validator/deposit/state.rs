@@ -79,7 +79,6 @@ fn describe_duty_readiness(seat: &OperatorStatus) -> String {
         ChainCheck::Offline => text!("common.chainCheck.offline"),
         ChainCheck::Incompatible => text!("common.chainCheck.incompatible"),
         ChainCheck::NotReported => text!("common.chainCheck.not_reported", name),
-        ChainCheck::OlderVersion => text!("common.chainCheck.older_version", name),
     })
 }
 
@@ -146,9 +145,6 @@ fn describe_lock_state(seat: &OperatorStatus, cluster: &ClusterView) -> String {
         LockCheck::Unknown => text!("common.lockCheck.unknown"),
         LockCheck::NotReported => {
             format!("{} {}", text!("common.lockCheck.not_reported"), compare())
-        }
-        LockCheck::OlderVersion => {
-            format!("{} Or: {}", text!("common.lockCheck.older_version"), compare())
         }
         LockCheck::InValidatorClient => {
             format!("{} {}", text!("common.lockCheck.in_validator_client"), compare())
@@ -588,7 +584,6 @@ mod tests {
             (LockCheck::Confirmed, true, "confirmed by you"),
             (LockCheck::Unknown, false, "needs to be running"),
             (LockCheck::NotReported, false, "hearth validator deposit confirm 2"),
-            (LockCheck::OlderVersion, false, "Ask them to update"),
             (LockCheck::InValidatorClient, false, "hearth validator deposit confirm 2"),
             (LockCheck::OtherLock, false, "Do not deposit"),
             (LockCheck::NoKeyShare, false, "Do not deposit"),
@@ -628,7 +623,6 @@ mod tests {
             (ChainCheck::Offline, false, "is offline"),
             (ChainCheck::Incompatible, false, "Ask them to update"),
             (ChainCheck::NotReported, true, "whether their beacon node is synced."),
-            (ChainCheck::OlderVersion, true, "to update."),
         ] {
             for (position, name) in ["This node", "Sam"].into_iter().enumerate() {
                 let mut known = known(first(), LockCheck::Proven);

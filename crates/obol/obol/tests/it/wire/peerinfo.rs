@@ -195,6 +195,26 @@ fn versions_match_the_format_of_the_protocol() {
 }
 
 #[test]
+fn hearth_is_compatible_from_0_3_0_on() {
+    for (version, is_compatible) in [
+        ("0.1.0", false),
+        ("0.2.0", false),
+        ("0.2.17", false),
+        ("next", false),
+        ("0.3.0", true),
+        ("0.4.0-beta.1", true),
+        ("0.10.0", true),
+        ("1.0.0", true),
+    ] {
+        let peer = PeerInfo { version: format!("v1.11.0-hearth.{version}"), ..info() };
+        let expected =
+            if is_compatible { Ok(()) } else { Err(Incompatible::OldHearth(version.into())) };
+        assert_eq!(peer.compatibility(), expected, "{version}");
+    }
+    assert_eq!(info().compatibility(), Ok(()), "this version");
+}
+
+#[test]
 fn clock_offset_is_limited_to_one_hour() {
     for (name, sent_at, received_at, rtt_ms, expected) in [
         ("equal clocks", 10_000, 10_050, 100, 0),

@@ -234,7 +234,6 @@ impl Lobby {
             Side::Participant(participant) => participant.set_ready(false),
             Side::External(_) => {}
         }
-        self.discard_legacy_definition();
     }
 }
 

@@ -38,10 +38,14 @@ impl Lobby {
             return Some(lobby);
         }
 
+        match &mut lobby.side {
+            Side::Organizer(organizer) => organizer.migrate(),
+            Side::Participant(participant) => participant.migrate(),
+            Side::External(_) => {}
+        }
+
         if in_ceremony {
             lobby.start_ceremony(lobby.last_ceremony, resources).await;
-        } else {
-            lobby.discard_legacy_definition();
         }
         lobby.poll(resources).await;
         Some(lobby)
@@ -120,18 +124,6 @@ impl Lobby {
             side => side,
         };
         Self::new(resources, folder, (key, side, local))
-    }
-
-    /// Discards a definition that the organizer created alone, as older versions of Hearth did.
-    /// Such an organizer could have searched for two definitions with the same matching words.
-    ///
-    /// Callers skip this while the definition's ceremony is in progress.
-    pub(super) fn discard_legacy_definition(&mut self) {
-        match &mut self.side {
-            Side::Organizer(organizer) => organizer.discard_legacy_definition(),
-            Side::Participant(participant) => participant.discard_legacy_definition(),
-            Side::External(_) => {}
-        }
     }
 }
 

@@ -1,6 +1,5 @@
 //! The organizer's checks on the participants in its lobby: whether it can connect to each one's
-//! port, and whether their version of Hearth is compatible. The checks run in the background, and
-//! their results become part of each seat's status.
+//! port. The checks run in the background, and their results become part of each seat's status.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,7 +15,6 @@ use tokio_util::task::AbortOnDropHandle;
 use super::super::kept::Side;
 use super::super::reach::{self, ProbeResult, evaluate_probes};
 use super::{Lobby, SYSTEM_CHECK_INTERVAL};
-use crate::forming::lobby_version::{announced_version, check_version};
 
 /// Interval between checks while a participant is unreachable.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -42,12 +40,8 @@ impl Lobby {
         let Some(checks) = self.reach_checks.take_if(|checks| checks.is_finished()) else { return };
         let Ok(found) = checks.await else { return };
         let reach_results = evaluate_probes(&found);
-        for (number, state) in (1..).zip(&states) {
-            let mut results = Vec::new();
-            if found.contains_key(&number) {
-                results.push(check_version(&announced_version(), &state.status.version));
-            }
-            results.extend(reach_results.get(&number).cloned());
+        for (number, _) in (1..).zip(&states) {
+            let results = Vec::from_iter(reach_results.get(&number).cloned());
             organizer.set_check_results(number, results);
         }
     }

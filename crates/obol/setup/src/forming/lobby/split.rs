@@ -92,7 +92,6 @@ impl Lobby {
             warning: coverage
                 .and_then(|coverage| coverage.gaps(now))
                 .map(|gaps| text!("oldHistory.allImport", gaps)),
-            outdated: organizer.seats_without_import(),
         })
     }
 

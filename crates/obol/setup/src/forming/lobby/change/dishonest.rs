@@ -23,6 +23,7 @@ fn lists_of_seats(hash: Option<Root>) -> Vec<Vec<SeatState>> {
     let status = ParticipantStatus {
         agreed: hash.map(|hash| *hash.as_bytes()),
         ready: true,
+        version: hearth_lobby::announced_version(),
         ..Default::default()
     };
     let seat = |kind| SeatState { kind, taken: true, here: true, status: status.clone() };
@@ -61,7 +62,7 @@ async fn deliver_reply(
     };
     participant.receive(reply, &lobby.key.public(), (now, now), &mut rand::rng()).unwrap();
     lobby.update_change_plan(resources).await;
-    lobby.show(None)
+    lobby.show()
 }
 
 /// This node is operator 4. Nodes 5 and 6 belong to the organizer.
