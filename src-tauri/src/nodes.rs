@@ -213,7 +213,8 @@ impl Nodes {
     /// Records which new servers have a node by now. From then on, their silence is an outage.
     pub(crate) fn track_new_servers(&self) {
         for node in &self.list().servers {
-            let has_responded = node.connection.view.borrow().is_some();
+            let NodeConnection { view, has_other_version, .. } = &node.connection;
+            let has_responded = view.borrow().is_some() || *has_other_version.borrow();
             if has_responded && let Some(server) = &node.server {
                 server.end_setup();
             }
@@ -237,6 +238,7 @@ impl Nodes {
             id: node.id,
             server: node.server_name(),
             view: node.connection.view.borrow().clone(),
+            has_other_version: *node.connection.has_other_version.borrow(),
             link: node.server.as_ref().map(|server| server.state()),
             absence,
         }
@@ -260,13 +262,14 @@ impl Nodes {
     fn save(&self, list: &List) -> Result<(), UiError> {
         let servers = || list.servers.iter().filter_map(|node| node.server.as_ref());
         let to_saved = |server: &Arc<Server>| SavedServer { destination: server.name() };
-        let saved =
-            Saved { servers: servers().map(to_saved).collect(), holds_local: list.holds_local };
         let shown = servers().find(|server| server.id == list.shown).map(|server| server.name());
+        let saved = Saved {
+            servers: servers().map(to_saved).collect(),
+            holds_local: list.holds_local,
+            shown: Some(shown.unwrap_or_default()),
+        };
 
-        saved
-            .write(&self.folder, shown.as_deref())
-            .map_err(|error| UiError::because(ErrorCode::Unwritable, error))
+        saved.write(&self.folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
     }
 
     /// Saves a change that the app can do without at its next start.

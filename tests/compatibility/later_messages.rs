@@ -86,7 +86,7 @@ fn exchange(all: &mut All, note: Note) {
     let mut author = Notes::new(LOCK, operators());
     let mut other = Notes::new(LOCK, operators());
     author.add_own(operator(0), &node_key(0), note.clone()).unwrap();
-    let news = author.drain_new_notes().unwrap().request;
+    let news = author.drain_new_notes().unwrap();
     let known = author.encode_summary();
     let (_, received) = other.handle_request(operator(0), &news, NOW).unwrap();
     assert!(received.new, "{note:?}");

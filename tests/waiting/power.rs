@@ -66,13 +66,12 @@ async fn three_operators_sign_again_two_epochs_after_a_power_cut() {
 }
 
 /// Files in a cluster's folder that a node rewrites.
-const REBUILT: [&str; 20] = [
+const REBUILT: [&str; 19] = [
     "charon-enr-private-key.lock",
     "slashing.sqlite",
     "key-share-bindings.txt",
     "fee-recipient.signed",
     "notes.signed",
-    "notes-long.signed",
     "exits.json",
     "exits-heard.txt",
     "confirmed-operators.json",

@@ -8,15 +8,17 @@ use hearth_remote::Destination;
 use serde::{Deserialize, Serialize};
 
 const LIST_FILE: &str = "nodes.json";
-/// Names the server that the window shows, and is empty for the local node. Earlier versions only
-/// have this file.
-const SHOWN_FILE: &str = "server.txt";
+/// Named the shown server up to version 0.3.0. Before that version, it was the only file.
+const EARLIER_FILE: &str = "server.txt";
 
 #[derive(Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Saved {
     pub(super) servers: Vec<SavedServer>,
     /// Whether the app must not start the local node automatically.
     pub(super) holds_local: bool,
+    /// The server that the app shows, which is empty for the local node. `None` in a list that an
+    /// earlier version wrote.
+    pub(super) shown: Option<String>,
 }
 
 #[derive(Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -28,34 +30,42 @@ impl Saved {
     /// Returns the list, and the server that was shown last.
     pub(super) fn read(folder: &Path) -> (Self, Option<Destination>) {
         // A damaged file may have said that the local node's keys have moved.
-        let damaged = || Self { servers: Vec::new(), holds_local: true };
+        let damaged = || Self { holds_local: true, ..Self::default() };
         let mut saved = match std::fs::read(folder.join(LIST_FILE)) {
             Ok(json) => serde_json::from_slice(&json).unwrap_or_else(|_| damaged()),
             Err(error) if error.kind() == ErrorKind::NotFound => Self::default(),
             Err(_) => damaged(),
         };
 
-        let name = std::fs::read_to_string(folder.join(SHOWN_FILE)).unwrap_or_default();
-        let shown = name.parse::<Destination>().ok();
-        if let Some(destination) = shown.as_ref().map(Destination::to_string)
-            && !saved.servers.iter().any(|server| server.destination == destination)
-        {
-            // An earlier version saved this server, and never started the local node beside it.
-            saved.servers.push(SavedServer { destination });
-            saved.holds_local = true;
+        if saved.shown.is_none() {
+            saved.migrate_shown_server(folder);
         }
+        let shown = saved.shown.as_deref().and_then(|name| name.parse().ok());
         (saved, shown)
     }
 
-    pub(super) fn write(&self, folder: &Path, shown: Option<&str>) -> io::Result<()> {
+    pub(super) fn write(&self, folder: &Path) -> io::Result<()> {
         std::fs::create_dir_all(folder)?;
-        replace_private(&folder.join(LIST_FILE), &serde_json::to_vec(self)?)?;
-        replace_private(&folder.join(SHOWN_FILE), shown.unwrap_or_default().as_bytes())
+        replace_private(&folder.join(LIST_FILE), &serde_json::to_vec(self)?)
     }
 
     /// Whether this or an earlier version has ever saved a server.
     pub(super) fn exists(folder: &Path) -> bool {
-        folder.join(SHOWN_FILE).exists()
+        [LIST_FILE, EARLIER_FILE].iter().any(|name| folder.join(name).exists())
+    }
+
+    /// Takes the shown server from an earlier version's file.
+    fn migrate_shown_server(&mut self, folder: &Path) {
+        let name = std::fs::read_to_string(folder.join(EARLIER_FILE)).unwrap_or_default();
+        let Ok(destination) = name.parse::<Destination>() else { return };
+        let destination = destination.to_string();
+
+        if !self.servers.iter().any(|server| server.destination == destination) {
+            // An earlier version saved this server, and never started the local node beside it.
+            self.servers.push(SavedServer { destination: destination.clone() });
+            self.holds_local = true;
+        }
+        self.shown = Some(destination);
     }
 }
 
@@ -74,7 +84,8 @@ mod tests {
         let recorded = "sam@node.example:2222";
         std::fs::write(folder.path().join("server.txt"), recorded).unwrap();
 
-        let expected = Saved { servers: vec![server(recorded)], holds_local: true };
+        let shown = Some(recorded.to_owned());
+        let expected = Saved { servers: vec![server(recorded)], holds_local: true, shown };
         assert_eq!(Saved::read(folder.path()), (expected, recorded.parse().ok()));
     }
 
@@ -99,18 +110,16 @@ mod tests {
     }
 
     #[test]
-    fn earlier_version_finds_the_shown_server() {
-        let folder = tempfile::tempdir().unwrap();
-        let servers = vec![server("attic"), server("office")];
-        let saved = Saved { servers, holds_local: false };
-        saved.write(folder.path(), Some("office")).unwrap();
+    fn saved_list_replaces_the_file_of_an_earlier_version() {
+        for shown in ["office", ""] {
+            let folder = tempfile::tempdir().unwrap();
+            let servers = vec![server("attic"), server("office")];
+            let saved = Saved { servers, holds_local: false, shown: Some(shown.into()) };
+            saved.write(folder.path()).unwrap();
+            assert!(Saved::exists(folder.path()));
 
-        let read = |name| std::fs::read_to_string(folder.path().join(name)).unwrap();
-        assert_eq!(read("server.txt"), "office");
-        assert_eq!(
-            read("nodes.json"),
-            r#"{"servers":[{"destination":"attic"},{"destination":"office"}],"holds_local":false}"#
-        );
-        assert_eq!(Saved::read(folder.path()), (saved, "office".parse().ok()));
+            std::fs::write(folder.path().join("server.txt"), "removed").unwrap();
+            assert_eq!(Saved::read(folder.path()), (saved, shown.parse().ok()));
+        }
     }
 }

@@ -62,7 +62,7 @@ pub fn notes(input: &[u8]) {
         let mut author = no_notes();
         match author.add_own(from, key, note) {
             Ok(()) => {
-                let news = author.drain_new_notes().map(|news| news.request).unwrap_or_default();
+                let news = author.drain_new_notes().unwrap_or_default();
                 let received = no_notes().handle_request(from, &news, NOW);
                 assert!(
                     received.is_ok_and(|(_, received)| received.new),

@@ -8,7 +8,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use anyhow::Context;
 use clap::builder::FalseyValueParser;
@@ -324,7 +323,7 @@ fn run_node(
 
     // The installation holds the secret that unlocks the key shares on this computer, in a file or
     // in the system keychain.
-    let installation = installation().migrate_folder(SystemTime::now());
+    let installation = installation().migrate_folder();
     // Without a data directory, the node will refuse to run, and shouldn't leave anything behind.
     if data_dir.is_dir() && !settings.is_practice() {
         place_secret(&installation, data_dir, start.is_signed_in);

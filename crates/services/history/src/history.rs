@@ -15,6 +15,7 @@ mod duties;
 mod earnings;
 mod hour_totals;
 mod hours;
+mod migrations;
 mod nicknames;
 mod own_votes;
 mod records;

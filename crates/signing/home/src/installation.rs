@@ -8,10 +8,9 @@
 //! - a random ID for this computer, if the system has no machine ID.
 
 mod keychain;
-mod relocation;
+mod migrations;
 
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
 use hearth_files::state::check_needed;
 use hearth_files::write::{parent, replace_private, sync_folder};
@@ -105,34 +104,11 @@ impl Installation {
         let usual = home.join(places.usual);
         if let Some(earlier) = places.earlier {
             let earlier = home.join(earlier);
-            if !usual.exists() && relocation::has_state(&earlier) {
+            if !usual.exists() && migrations::has_state(&earlier) {
                 return Self { migration_target: Some(usual), ..Self::at(earlier) };
             }
         }
         Self::at(usual)
-    }
-
-    /// Moves the files from an earlier version's folder to the current location. The node calls
-    /// this when it starts.
-    ///
-    /// The first start copies them. A start at least a day later deletes the originals, so that the
-    /// previous version still works after an update. If a step fails, a later start repeats it.
-    #[must_use]
-    pub fn migrate_folder(self, now: SystemTime) -> Self {
-        let Some(next) = &self.migration_target else {
-            if let Err(error) = relocation::delete_original(&self.folder, now) {
-                tracing::warn!(%error, "cannot delete the earlier state folder");
-            }
-            return self;
-        };
-
-        match relocation::copy(&self.folder, next) {
-            Ok(()) => Self { folder: next.clone(), migration_target: None, ..self },
-            Err(error) => {
-                tracing::warn!(%error, "cannot move the state folder, using the earlier one");
-                self
-            }
-        }
     }
 
     /// The installation in this folder. Nothing is created yet.
@@ -244,7 +220,7 @@ fn read_machine_id(path: &str) -> Option<Vec<u8>> {
 /// `shared`, unless only the one in its account's home is in use.
 fn folder_for_service(shared: PathBuf, in_account_home: Option<PathBuf>) -> PathBuf {
     match in_account_home {
-        Some(folder) if relocation::has_state(&folder) && !relocation::has_state(&shared) => folder,
+        Some(folder) if migrations::has_state(&folder) && !migrations::has_state(&shared) => folder,
         _ => shared,
     }
 }
@@ -264,8 +240,6 @@ fn create_private_all(folder: &Path) -> std::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     /// Installation with these environment variables.
@@ -337,7 +311,6 @@ mod tests {
 
     #[test]
     fn state_of_an_earlier_version_moves_and_stays_readable() {
-        const HOUR: Duration = Duration::from_secs(3_600);
         for system in [System::MacOs, System::Windows] {
             let home = tempfile::tempdir().unwrap();
             let of_user = || found(system, &[(system.state_folder().home, home.path())]);
@@ -355,19 +328,12 @@ mod tests {
                 "a command leaves it where it is"
             );
 
-            let start = SystemTime::now();
-            let moved = of_user().migrate_folder(start);
+            let moved = of_user().migrate_folder();
             let folder = home.path().join(system.state_folder().usual);
             assert!(opens(&moved) && moved.folder == folder, "{system:?}");
             assert!(moved.markers_folder().join("0x11-1.json").exists());
-            assert!(opens(&Installation::at(earlier.clone())), "the previous version still works");
+            assert!(opens(&of_user().migrate_folder()), "the next start");
 
-            assert!(
-                opens(&of_user().migrate_folder(start + HOUR))
-                    && earlier.join(SEALING_SECRET_FILE).exists()
-            );
-            let settled = of_user().migrate_folder(start + 25 * HOUR);
-            assert!(opens(&settled) && settled.folder == folder);
             let left: Vec<_> = std::fs::read_dir(&earlier)
                 .unwrap()
                 .map(|entry| entry.unwrap().file_name())
@@ -378,7 +344,6 @@ mod tests {
 
     #[test]
     fn interrupted_move_of_the_state_loses_nothing() {
-        let later = || SystemTime::now() + Duration::from_secs(100_000);
         let home = tempfile::tempdir().unwrap();
         let of_user = || found(System::Windows, &[("LOCALAPPDATA", home.path())]);
         let earlier = earlier_home(home.path(), System::Windows);
@@ -391,26 +356,31 @@ mod tests {
         let folder = home.path().join("hearth-state");
         std::fs::write(&folder, "").unwrap();
         assert!(
-            relocation::copy(&earlier, &folder).is_err()
+            migrations::copy(&earlier, &folder).is_err()
                 && earlier.join(SEALING_SECRET_FILE).exists()
         );
         std::fs::remove_file(&folder).unwrap();
 
-        assert!(opens(&of_user().migrate_folder(SystemTime::now())));
+        migrations::copy(&earlier, &folder).unwrap();
         // The deletion of the originals stopped half-way.
         std::fs::remove_dir_all(earlier.join(MARKERS_FOLDER)).unwrap();
-        assert!(
-            opens(&of_user().migrate_folder(later()))
-                && !earlier.join(SEALING_SECRET_FILE).exists()
-        );
+        assert!(opens(&of_user().migrate_folder()) && !earlier.join(SEALING_SECRET_FILE).exists());
 
         // An earlier version ran again and made another key, so both keys are kept.
-        std::fs::write(folder.join(relocation::MOVED_FROM_FILE), earlier.to_str().unwrap())
+        std::fs::write(folder.join(migrations::MOVED_FROM_FILE), earlier.to_str().unwrap())
             .unwrap();
         Installation::at(earlier.clone()).load_or_create_sealing_key().unwrap();
-        assert!(
-            opens(&of_user().migrate_folder(later())) && earlier.join(SEALING_SECRET_FILE).exists()
-        );
+        assert!(opens(&of_user().migrate_folder()) && earlier.join(SEALING_SECRET_FILE).exists());
+    }
+
+    #[test]
+    fn node_follows_a_move_that_another_one_has_finished_first() {
+        let home = tempfile::tempdir().unwrap();
+        let of_user = || found(System::Windows, &[("LOCALAPPDATA", home.path())]);
+        earlier_home(home.path(), System::Windows);
+        let [first, second] = [of_user(), of_user()].map(Installation::migrate_folder);
+        assert_eq!(second.folder, first.folder);
+        assert!(second.existing_sealing_key().is_ok());
     }
 
     #[test]

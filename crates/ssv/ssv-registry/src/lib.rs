@@ -10,7 +10,7 @@
 //! chain        an execution client, and view calls to the contract
 //! reader       brings a part up to date, and looks for missing events
 //! store        keeps all parts in one database
-//! earlier      reads the files that earlier Hearth versions wrote
+//! migrations   reads the files that earlier Hearth versions wrote
 //! follow       keeps a part current while a node runs, and rescans it when necessary
 //! guard        detects that SSV operators run one of a cluster's validators
 //! registered   saves what the guard found for the cluster's next start
@@ -23,10 +23,10 @@
 //! stops a read.
 
 mod chain;
-mod earlier;
 mod error;
 mod follow;
 mod guard;
+mod migrations;
 mod part;
 mod reader;
 mod registered;

@@ -32,8 +32,8 @@ use self::pauses::Pauses;
 use self::progress::ShownProgress;
 use self::requests::advance;
 use crate::chain::{Chain, Source};
-use crate::earlier;
 use crate::error::RegistryError;
+use crate::migrations;
 use crate::part::Part;
 use crate::registry::Registry;
 use crate::store::Store;
@@ -235,7 +235,7 @@ impl Reader {
         let mut passes = 1;
         loop {
             self.catch_up(progress, |_| Ok(())).await?;
-            let outcome = self.find_gap().await;
+            let outcome = self.search_for_gap().await;
 
             let may_have_expired =
                 matches!(outcome, Err(RegistryError::Client(_))) && passes < MAX_PASSES;
@@ -301,12 +301,12 @@ impl Reader {
         let empty = self.part.empty();
         let home = &self.registry.folder;
         let revision = match self.role {
-            Role::Current => earlier::revision(home, &self.part, &self.chain.network),
+            Role::Current => migrations::revision(home, &self.part, &self.chain.network),
             Role::Second => None,
         };
         let saved = self
             .store
-            .load(&empty, revision, || earlier::load(home, &self.part, &self.chain.network));
+            .load(&empty, revision, || migrations::load(home, &self.part, &self.chain.network));
         self.newest_time = saved.as_ref().and_then(|saved| saved.newest_time);
         self.chain.state = saved.map_or(empty, |saved| saved.state);
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use hearth_ssv::contract::NetworkState;
 use hearth_types::{SsvNetwork, ValidatorPubkey};
 
-use crate::earlier;
+use crate::migrations;
 use crate::part::{CLUSTER_PREFIX, Part};
 use crate::store::stored_state;
 
@@ -36,7 +36,7 @@ impl Registry {
     pub fn possibly_registered(&self, cluster: &Path) -> BTreeSet<ValidatorPubkey> {
         let states = [
             stored_state(&self.path(), &self.cluster_name(cluster)),
-            earlier::load_cluster_state(cluster),
+            migrations::load_cluster_state(cluster),
         ];
         states.iter().flatten().flat_map(NetworkState::possibly_registered).collect()
     }

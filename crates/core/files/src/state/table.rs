@@ -80,7 +80,7 @@ table! {
     BACKUP_PLACES: "backup-places.json", Plain;
     /// Notes: signed statements from one operator to the rest of the cluster.
     NOTES: "notes.signed", Plain;
-    /// The notes that are too long for earlier versions of Hearth to read.
+    /// The long notes of versions up to 0.3.0, until a migration has merged them into [`NOTES`].
     LONG_NOTES: "notes-long.signed", Plain;
     /// Agreement of the operators on a fee recipient.
     AGREED_FEES: "fee-recipient.signed", Plain;

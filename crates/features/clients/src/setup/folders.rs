@@ -73,17 +73,12 @@ impl Setup {
         if is_old { self.folder.join(path) } else { self.path_of(path) }
     }
 
-    /// The paths next to the databases that the clients no longer need. The old secret and logs
-    /// stay until the clients are removed, because an earlier Hearth version can't start them
-    /// without those.
+    /// The paths next to the databases that the clients no longer need.
     fn leftovers(&self) -> BTreeSet<PathBuf> {
-        let Some(own) = &self.own else { return BTreeSet::new() };
-        let stays = |path: &Path| own.is_moving || [JWT, LOGS].map(Path::new).contains(&path);
-        own.left
-            .iter()
-            .filter(|path| self.wanted == Wanted::Removed || !stays(path))
-            .cloned()
-            .collect()
+        match &self.own {
+            Some(own) if !own.is_moving || self.wanted == Wanted::Removed => own.left.clone(),
+            _ => BTreeSet::new(),
+        }
     }
 
     /// Takes the unused paths and the leftovers off the lists, after their deletion.

@@ -342,8 +342,7 @@ fn recorded_clients_run_on_until_their_programs_have_moved_and_keep_their_databa
         assert!(!on_disk.contains("/hearth/clients/"), "{new:?}");
     }
     let deleted = setup.deletable();
-    let for_rollback = [JWT, LOGS].map(|name| setup.folder.join(name));
-    assert!(!deleted.is_empty() && !for_rollback.iter().any(|path| deleted.contains(path)));
+    assert!([JWT, LOGS].iter().all(|name| deleted.contains(&setup.folder.join(name))));
     assert!(
         deleted
             .iter()
@@ -352,8 +351,6 @@ fn recorded_clients_run_on_until_their_programs_have_moved_and_keep_their_databa
     );
     setup.forget_unused();
     assert_eq!((setup.deletable(), setup.is_moving()), (Vec::new(), false));
-    setup.wanted = Wanted::Removed;
-    assert!(for_rollback.iter().all(|path| setup.deletable().contains(path)));
 }
 
 #[test]

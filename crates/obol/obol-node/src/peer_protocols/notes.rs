@@ -9,6 +9,7 @@
 //! An operator *abstains* if the node's owner has opted out of coordinating absences. If it has
 //! nothing else to share either, the node is *silent*, and stops exchanging notes.
 
+mod migrations;
 mod silence;
 
 use std::collections::BTreeSet;
@@ -18,7 +19,7 @@ use std::time::Duration;
 use hearth_api::builders::BuilderList;
 use hearth_api::deposit::DepositWord;
 use hearth_api::error::UiError;
-use hearth_files::state::{LONG_NOTES, NOTES, StateFile};
+use hearth_files::state::{NOTES, StateFile};
 use hearth_home::clock;
 use hearth_monitor::status::{ReportedSetup, ViewPart};
 use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote};
@@ -45,9 +46,7 @@ use silence::has_notes_for_others;
 pub(crate) struct NoteBook {
     notes: Notes,
     file: StoredFile,
-    /// A separate file for long notes, because earlier versions reject a file that contains them.
-    long_file: StoredFile,
-    /// Connected peers that accept pushed notes.
+    /// Connected peers that have sent us a message of this protocol.
     push_peers: BTreeSet<OperatorIndex>,
     /// The peers in `push_peers` that take part in coordinating absences.
     partners: BTreeSet<OperatorIndex>,
@@ -72,31 +71,30 @@ pub(crate) struct NoteBook {
 impl NoteBook {
     /// Loads the stored notes.
     pub(crate) fn in_folder(folder: &Path, mut notes: Notes) -> Self {
-        let files = [NOTES, LONG_NOTES].map(|kind| StateFile::raw(folder, kind));
-        for file in &files {
-            let restored = match file.read_bytes() {
-                Ok(None) => Ok(()),
-                Err(error) => Err(error.to_string()),
-                Ok(Some(bytes)) => {
-                    notes.restore(&bytes, clock::now()).map_err(|rejection| rejection.to_string())
-                }
-            };
-            if let Err(error) = restored {
-                tracing::warn!(
-                    path = %file.path().display(),
-                    error,
-                    "notes unreadable, asking the other operators"
-                );
+        let file = StateFile::raw(folder, NOTES);
+        let restored = match file.read_bytes() {
+            Ok(None) => Ok(()),
+            Err(error) => Err(error.to_string()),
+            Ok(Some(bytes)) => {
+                notes.restore(&bytes, clock::now()).map_err(|rejection| rejection.to_string())
             }
+        };
+        if let Err(error) = restored {
+            tracing::warn!(
+                path = %file.path().display(),
+                error,
+                "notes unreadable, asking the other operators"
+            );
+        }
+        if let Err(error) = migrations::merge_long_notes(folder, &mut notes, &file) {
+            tracing::error!(%error, "cannot store notes");
         }
 
         let operator_notes = watch::Sender::new(OperatorNotes::read(&notes, &BTreeSet::new()));
-        let [file, long_file] = files.map(StoredFile::new);
         Self {
             deposits: watch::Sender::new(announced_deposits(&notes)),
             notes,
-            file,
-            long_file,
+            file: StoredFile::new(file),
             push_peers: BTreeSet::new(),
             partners: BTreeSet::new(),
             has_new_partners: false,
@@ -225,19 +223,10 @@ impl NoteBook {
         received: ReceivedNotes,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        let ReceivedNotes {
-            new,
-            more,
-            accepts_pushed_notes: takes_news,
-            abstains,
-            fault,
-            contradiction,
-        } = received;
-        if takes_news {
-            self.push_peers.insert(from);
-            self.has_new_partners |=
-                if abstains { self.partners.remove(&from) } else { self.partners.insert(from) };
-        }
+        let ReceivedNotes { new, more, abstains, fault, contradiction } = received;
+        self.push_peers.insert(from);
+        self.has_new_partners |=
+            if abstains { self.partners.remove(&from) } else { self.partners.insert(from) };
         if more {
             self.pull_from.insert(from);
         }
@@ -260,16 +249,10 @@ impl NoteBook {
         }
         if let Some(bytes) = self.notes.take_unsaved() {
             self.writes.begin();
-            let mut contents = vec![self.file.next_content(bytes)];
-            let long = self.notes.long_notes();
-            if !long.is_empty() {
-                contents.push(self.long_file.next_content(long));
-            }
+            let content = self.file.next_content(bytes);
             node.tasks.spawn_blocking(move || {
-                for content in contents {
-                    if let Err(error) = content.write() {
-                        tracing::error!(%error, "cannot store notes");
-                    }
+                if let Err(error) = content.write() {
+                    tracing::error!(%error, "cannot store notes");
                 }
             });
         }
@@ -344,7 +327,7 @@ impl PeerProtocol for NoteBook {
         self.pull_from.insert(peer);
     }
 
-    /// Forgets what the peer supports, because it may come back with an earlier version.
+    /// Forgets what the peer supports, because it may come back with another client.
     fn on_disconnected(&mut self, peer: OperatorIndex) {
         self.push_peers.remove(&peer);
         self.partners.remove(&peer);
@@ -426,18 +409,13 @@ impl PeerProtocol for NoteBook {
         }
 
         // Push. This call removes the new notes from their queue.
-        let news = self.notes.drain_new_notes();
-        if let Some(news) = &news {
-            let request = Bytes::from(news.request.clone());
+        let news = self.notes.drain_new_notes().map(Bytes::from);
+        if let Some(request) = &news {
             for peer in &self.push_peers {
                 node.request(*peer, NOTES_PROTOCOL, request.clone());
             }
-            // The remaining peers may run an earlier version, or one that we don't know yet. If
-            // they could use these notes, they get our summary instead.
-            let others = node
-                .peers
-                .iter()
-                .filter(|peer| news.concerns_earlier_versions && !self.push_peers.contains(*peer));
+            // The remaining peers may not have replied yet. Our summary tells them what's new.
+            let others = node.peers.iter().filter(|peer| !self.push_peers.contains(*peer));
             self.pull_from.extend(others);
         }
 
@@ -491,12 +469,7 @@ mod tests {
                 body: body.to_vec(),
             };
             notes.add_own(sam, &NodeKey::from_bytes(&[2; 32]).unwrap(), note).unwrap();
-            book.on_reply(
-                sam,
-                &notes.drain_new_notes().unwrap().request,
-                Duration::ZERO,
-                &node.context(),
-            )
+            book.on_reply(sam, &notes.drain_new_notes().unwrap(), Duration::ZERO, &node.context())
         };
         assert!(receive(now, b"tonight").is_none());
         assert!(
@@ -566,7 +539,7 @@ mod tests {
                 .handle_request(operator(1), &no_notes().encode_summary(), clock::now())
                 .unwrap()
                 .0;
-            let news = book.notes.drain_new_notes().unwrap().request;
+            let news = book.notes.drain_new_notes().unwrap();
             assert_eq!(
                 (has_provider(&answer), has_provider(&news)),
                 (is_sent, is_sent),

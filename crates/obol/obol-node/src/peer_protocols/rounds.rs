@@ -82,7 +82,7 @@ mod tests {
             // An earlier epoch replaces a later one.
             let stopped = epoch_at(node.spec, now).saturating_add(7 - u64::from(number));
             let switch = steps(&mut switch, &[3], SwitchStep::Stopped(stopped));
-            let notes = notes.drain_new_notes().unwrap().request;
+            let notes = notes.drain_new_notes().unwrap();
             [(FEES_PROTOCOL, votes.write()), (NOTES_PROTOCOL, notes), (SWITCH_PROTOCOL, switch)]
         };
         let files =

@@ -34,8 +34,7 @@ use message::{Entry, Exchange, NoteSummary, Page, REVISION, entry};
 
 /// Protocol name; request and response.
 pub const NOTES_PROTOCOL: &str = "/hearth/notes/1.0.0";
-/// Length limit of a message. It must fit a summary of all of a cluster's notes, or the notes that
-/// an earlier version sends.
+/// Length limit of a message. It must fit a summary of all of a cluster's notes.
 pub const NOTES_FRAME_BYTES: usize = 512 << 10;
 
 /// Maximum number of signatures that are checked for one message, so that other work isn't held up
@@ -117,24 +116,12 @@ pub struct ReceivedNotes {
     pub new: bool,
     /// Whether the other operator has more notes, which the caller should request right away.
     pub more: bool,
-    /// Whether the other operator's version accepts pushed notes ([`Notes::drain_new_notes`]).
-    pub accepts_pushed_notes: bool,
     /// Whether the other operator has opted out of coordinating planned downtime.
     pub abstains: bool,
     /// Reason why a note of the other operator was dropped.
     pub fault: Option<NoteFault>,
     /// Notes of an operator that contradict each other.
     pub contradiction: Option<NoteContradiction>,
-}
-
-/// New notes for the other operators.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct NoteNews {
-    /// The request that pushes the notes, for peers whose version accepts that.
-    pub request: Vec<u8>,
-    /// Whether one of the notes also matters to earlier versions, which don't accept pushed notes.
-    /// The caller then sends those peers a summary, so that they request it.
-    pub concerns_earlier_versions: bool,
 }
 
 /// Notes of a cluster, as known to this node.
@@ -274,23 +261,20 @@ impl Notes {
 
     /// Removes as many notes from the queue of new ones as fit in a message, and encodes them for
     /// pushing to peers. Returns `None` if there are none.
-    pub fn drain_new_notes(&mut self) -> Option<NoteNews> {
+    pub fn drain_new_notes(&mut self) -> Option<Vec<u8>> {
         let mut page = Page::default();
-        let mut concerns_all = false;
         while let Some(note_key) = self.fresh.pop_first() {
             let Some(note) = self.kept.get(&note_key) else { continue };
             if !page.add(&note_key, note) {
                 self.fresh.insert(note_key);
                 break;
             }
-            concerns_all |= Limits::for_kind(&note_key.1).fits_earlier_versions(&note.body);
         }
 
         if page.notes.is_empty() {
             return None;
         }
-        let request = Exchange { notes: page.notes, ..self.empty_message() };
-        Some(NoteNews { request: request.encode_to_vec(), concerns_earlier_versions: concerns_all })
+        Some(Exchange { notes: page.notes, ..self.empty_message() }.encode_to_vec())
     }
 
     /// Handles a request, which holds either pushed notes or a summary of the requester's notes.
@@ -304,9 +288,8 @@ impl Notes {
         request: &[u8],
         now: UnixMillis,
     ) -> Result<(Vec<u8>, ReceivedNotes), NoteRejection> {
-        let Exchange { known, notes, revision, abstains, .. } =
+        let Exchange { known, notes, abstains, .. } =
             Exchange::decode(request).map_err(|_| NoteRejection::Undecodable)?;
-        let takes_news = revision >= REVISION;
         let mut response = self.empty_message();
 
         // Pushed notes: store them, and queue the lasting ones for forwarding.
@@ -315,10 +298,7 @@ impl Notes {
             let lasting =
                 accepted.into_iter().filter(|(_, kind, _)| Limits::for_kind(kind).is_lasting());
             self.fresh.extend(lasting);
-            return Ok((
-                response.encode_to_vec(),
-                ReceivedNotes { accepts_pushed_notes: takes_news, abstains, ..received },
-            ));
+            return Ok((response.encode_to_vec(), ReceivedNotes { abstains, ..received }));
         }
 
         // A summary: reply with the notes that the requester lacks, or has older versions of.
@@ -330,11 +310,9 @@ impl Notes {
         }
         let mut page = Page::default();
         for (note_key, note) in &self.kept {
-            let is_wanted =
-                takes_news || Limits::for_kind(&note_key.1).fits_earlier_versions(&note.body);
             // A missing note is `None`, which is less than any rank.
             let is_new_to_them = their_ranks.get(note_key) < Some(&note.rank());
-            if !is_wanted || !is_new_to_them {
+            if !is_new_to_them {
                 continue;
             }
 
@@ -352,12 +330,7 @@ impl Notes {
                 && self.kept.get(note_key).is_none_or(|note| note.rank() < *rank)
         };
         let more = their_ranks.iter().any(is_newer);
-        let received = ReceivedNotes {
-            more,
-            accepts_pushed_notes: takes_news,
-            abstains,
-            ..ReceivedNotes::default()
-        };
+        let received = ReceivedNotes { more, abstains, ..ReceivedNotes::default() };
         Ok((response.encode_to_vec(), received))
     }
 
@@ -370,13 +343,13 @@ impl Notes {
         response: &[u8],
         now: UnixMillis,
     ) -> Result<ReceivedNotes, NoteRejection> {
-        let Exchange { notes, more, revision, abstains, .. } =
+        let Exchange { notes, more, abstains, .. } =
             Exchange::decode(response).map_err(|_| NoteRejection::Undecodable)?;
         let (_, received) = self.add(Some(from), notes, now)?;
 
         // Only ask again if this response brought something new.
         let more = (more || received.more) && received.new;
-        Ok(ReceivedNotes { more, accepts_pushed_notes: revision >= REVISION, abstains, ..received })
+        Ok(ReceivedNotes { more, abstains, ..received })
     }
 
     /// Encodes the notes to save, if any were added since the last call. Notes that aren't saved
@@ -385,12 +358,15 @@ impl Notes {
         if !std::mem::take(&mut self.is_unsaved) {
             return None;
         }
-        let stored = self
-            .kept
-            .iter()
-            .filter(|((_, kind, _), note)| Limits::for_kind(kind).is_stored(&note.body));
-        let notes = stored.map(|(note_key, note)| entry(note_key, note)).collect();
-        Some(Exchange { notes, ..Exchange::default() }.encode_to_vec())
+        Some(self.encode_lasting())
+    }
+
+    /// Encodes all lasting notes, in the form in which they're saved.
+    pub fn encode_lasting(&self) -> Vec<u8> {
+        let lasting =
+            self.kept.iter().filter(|((_, kind, _), _)| Limits::for_kind(kind).is_lasting());
+        let notes = lasting.map(|(note_key, note)| entry(note_key, note)).collect();
+        Exchange { notes, ..Exchange::default() }.encode_to_vec()
     }
 
     /// Adds notes that were saved to disk.

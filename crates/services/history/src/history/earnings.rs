@@ -1,7 +1,6 @@
 //! Stores hourly earnings, and the validators' latest balances.
 //!
 //! Rows are never removed, because the total covers all time. That adds up to 8,760 rows a year.
-//! The tables are separate from the main ones, so that older versions can still open the file.
 
 use std::collections::BTreeMap;
 
@@ -17,11 +16,12 @@ use super::store::{Store, clamp, number};
 /// A row of `earnings` covers the hours from `since` to `hour`. The two only differ if the node was
 /// off. `unknown` counts the updates in the row whose earnings aren't known.
 ///
-/// The index is for finding missed blocks. Earlier versions keep it up to date too.
-const TABLES: &str = "
+/// The index is for finding missed blocks.
+pub(super) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS earnings (
         cluster BLOB NOT NULL, hour INTEGER NOT NULL, since INTEGER NOT NULL,
         earned INTEGER NOT NULL, withdrawn INTEGER NOT NULL, deposited INTEGER NOT NULL, unknown INTEGER NOT NULL,
+        moved INTEGER NOT NULL DEFAULT 0, estimated INTEGER,
         PRIMARY KEY (cluster, hour, since)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS balances (
         cluster BLOB NOT NULL PRIMARY KEY, first_ms INTEGER NOT NULL, last_ms INTEGER NOT NULL,
@@ -32,20 +32,6 @@ const TABLES: &str = "
 /// An SQL expression for whether a row of `earnings` includes an estimate. Earlier versions leave
 /// the `estimated` column empty, and always estimate when stake is deposited or moved.
 pub(super) const HAS_ESTIMATE: &str = "coalesce(estimated, deposited > 0 OR moved > 0)";
-
-/// Creates the tables, and adds the columns `moved` and `estimated` if they are missing. Earlier
-/// versions don't know these columns, but can still use a table that has them.
-pub(super) fn create(connection: &rusqlite::Connection) -> rusqlite::Result<()> {
-    connection.execute_batch(TABLES)?;
-    if connection.prepare("SELECT moved FROM earnings").is_err() {
-        connection
-            .execute_batch("ALTER TABLE earnings ADD COLUMN moved INTEGER NOT NULL DEFAULT 0")?;
-    }
-    if connection.prepare("SELECT estimated FROM earnings").is_err() {
-        connection.execute_batch("ALTER TABLE earnings ADD COLUMN estimated INTEGER")?;
-    }
-    Ok(())
-}
 
 /// Balances of a cluster's validators in the state of a slot.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

@@ -11,7 +11,7 @@ use hearth_api::earnings::Earned;
 use hearth_types::{ClusterId, ValidatorIndex};
 use rusqlite::{Connection, ErrorCode};
 
-use super::{absence, alerts, compared, earnings, hour_totals, nicknames, watched};
+use super::{absence, alerts, compared, earnings, hour_totals, migrations, nicknames, watched};
 
 /// The version of the main tables. An older file is migrated, and a newer one is renamed and
 /// replaced.
@@ -40,14 +40,6 @@ const TABLES: &str = "
     CREATE TABLE hours (
         cluster BLOB NOT NULL, hour INTEGER NOT NULL, duties INTEGER NOT NULL DEFAULT 0,
         PRIMARY KEY (hour, cluster)) WITHOUT ROWID;
-";
-
-/// Migrates from version 1, which had no on-chain results.
-const SECOND_LAYOUT: &str = "
-    ALTER TABLE validators ADD COLUMN sent INTEGER NOT NULL DEFAULT 0;
-    ALTER TABLE validators ADD COLUMN included INTEGER NOT NULL DEFAULT 0;
-    ALTER TABLE validators ADD COLUMN delay INTEGER NOT NULL DEFAULT 0;
-    UPDATE validators SET sent = done;
 ";
 
 /// Maximum number of unreadable files to keep.
@@ -140,7 +132,7 @@ impl Store {
         };
         match layout {
             0 => bring_up(TABLES)?,
-            1 => bring_up(SECOND_LAYOUT)?,
+            1 => bring_up(migrations::FROM_VERSION_1)?,
             SCHEMA_VERSION => {
                 // Fail now if the table is missing or damaged, so that the file gets replaced.
                 connection
@@ -156,7 +148,8 @@ impl Store {
         connection.execute_batch(nicknames::TABLE)?;
         connection.execute_batch(super::own_votes::TABLE)?;
         connection.execute_batch(alerts::TABLE)?;
-        earnings::create(&connection)?;
+        connection.execute_batch(earnings::TABLES)?;
+        migrations::add_earnings_columns(&connection)?;
         connection.execute_batch(compared::TABLE)?;
         connection.execute_batch(watched::TABLE)?;
         connection.execute_batch(super::trends::TABLES)?;

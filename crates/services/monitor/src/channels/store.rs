@@ -31,9 +31,7 @@ pub(super) struct StoredChannelSettings {
     /// Quiet hours, the digest and muted alert kinds.
     pub(super) telling: NotificationSettings,
     pub(super) channels: Vec<StoredChannel>,
-    /// Address that the heartbeat calls. Omitted if there is none, so that earlier versions can
-    /// read the file.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// Address that the heartbeat calls.
     pub(super) heartbeat: Option<Secret>,
 }
 

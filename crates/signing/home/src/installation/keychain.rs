@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use zeroize::Zeroizing;
 
-use super::relocation::MOVED_FROM_FILE;
+use super::migrations::MOVED_FROM_FILE;
 use super::{Installation, InstallationError, SEALING_SECRET_FILE};
 
 /// File that lists the data directories of unattended nodes, one on each line.

@@ -4,7 +4,7 @@ use hearth_monitor::registrations::Finding::{AtLeast, EventsMissing, Exactly};
 use hearth_types::{ExecutionAddress, OwnerAddress};
 
 use super::*;
-use crate::earlier::CLUSTER_FILE;
+use crate::migrations::CLUSTER_FILE;
 use crate::ssv_world::Contract;
 use crate::ssv_world::saved::earlier_json;
 use crate::test_home::Home;

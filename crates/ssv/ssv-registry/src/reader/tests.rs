@@ -120,7 +120,7 @@ async fn file_of_an_earlier_version_is_continued_without_its_events() {
 
         home.register(1);
         assert_eq!(registrations(&mut home.reader(part.clone())).await, 2, "{file}");
-        std::fs::remove_file(path).expect("it stays for the earlier version");
+        std::fs::remove_file(path).expect("it is kept");
         assert_eq!(
             registrations(&mut home.reader(part.clone())).await,
             2,
@@ -299,7 +299,7 @@ async fn file_that_an_earlier_version_has_continued_is_copied_again() {
         home.register(position);
         home.read_and_prune(&mut old).await;
         let json = earlier_json(&old.chain.state).to_string();
-        std::fs::write(home.folder.path().join(earlier::CLUSTER_FILE), json).unwrap();
+        std::fs::write(home.folder.path().join(migrations::CLUSTER_FILE), json).unwrap();
         assert_eq!(registrations(&mut home.reader(home.cluster())).await, position + 1);
     }
 

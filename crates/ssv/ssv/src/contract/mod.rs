@@ -11,7 +11,7 @@
 //! state         the operators, owners, clusters and validators after a block, with undo
 //! scope         the subset of the network that a state stores, and the events that it needs
 //! tables        the state's entries, and the reasons why operators ignore a registration
-//! saved         reads the state from an earlier Hearth version's file
+//! migrations    reads the state that an earlier Hearth version saved
 //! rows          converts the state to and from database rows
 //! bindings      ties each of an operator's key shares to one validator
 //! copies        finds key shares that also appear under another validator key
@@ -37,10 +37,10 @@ mod event;
 mod follower;
 mod funding;
 mod gaps;
+mod migrations;
 mod operator_call;
 mod registration;
 mod rows;
-mod saved;
 mod scope;
 mod simulated;
 mod state;
@@ -56,13 +56,13 @@ pub use event::{ClusterEvent, Event};
 pub use follower::{FollowError, Follower, Request, Response};
 pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, withdrawable, yearly};
 pub use gaps::Gap;
+pub use migrations::MAX_STATE_BYTES;
 pub use operator_call::{FEE_STEP, FeeLimits, OperatorAction, fee_of_yearly, yearly_fee_text};
 pub use registration::{
     Costs, RegistrationProblem, check_registration, check_removals, check_terms, first_transaction,
     stopped_from,
 };
 pub use rows::Row;
-pub use saved::MAX_STATE_BYTES;
 pub use scope::EventFilter;
 pub use simulated::{SimulatedContract, SimulatedEvents};
 pub use state::{NetworkState, TooManyEntries};

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::scope::Scope;
 use super::state::NetworkState;
-use super::tables::{Change, Count, RegisteredShares, Registration, Tables};
+use super::tables::{Change, Count, Registration};
 use crate::operator_key::OperatorPublicKey;
 use crate::operators::OperatorId;
 use crate::shares_data::SharesData;
@@ -50,36 +50,6 @@ impl NetworkState {
     /// Returns the state before the first event, for the operator with this key.
     pub fn for_operator(key: &OperatorPublicKey) -> Self {
         Self::with_scope(Scope::Operator(key.to_string()))
-    }
-
-    /// Restores an operator's state at `position` from the rows that an earlier Hearth version
-    /// saved. Returns `None` if a row is damaged.
-    ///
-    /// `has_bindings` says whether the rows include the bindings from all events up to that block.
-    pub fn from_rows(
-        key: &OperatorPublicKey,
-        position: BlockRef,
-        values: impl Iterator<Item = Option<String>>,
-        has_bindings: bool,
-    ) -> Option<Self> {
-        let mut tables = Tables { lacks_bindings: !has_bindings, ..Tables::default() };
-        for value in values {
-            tables.change(serde_json::from_str(&value?).ok()?);
-        }
-
-        // Earlier versions didn't check the key shares, so do that now.
-        for (validator, payload) in &tables.payloads {
-            if !tables.shares.contains_key(validator) {
-                let operators = &tables.validators.get(validator)?.cluster.operators;
-                let shares = RegisteredShares::from_payload(
-                    validator,
-                    operators,
-                    &hex::decode(payload).ok()?,
-                );
-                tables.shares.insert(*validator, shares);
-            }
-        }
-        Some(Self::restored(position, tables, Scope::Operator(key.to_string())))
     }
 
     /// Restores a state from its header and the values of its rows. Returns `None` if any of them

@@ -3,11 +3,8 @@
 
 use hearth_crypto::k1::recover;
 use hearth_types::{OperatorIndex, UnixMillis};
-use prost::Message as _;
 
-use super::kinds::Limits;
-use super::message::{Exchange, entry};
-use super::{Note, NoteKey, Notes, SignedNote};
+use super::{Note, Notes};
 
 /// Note with the signature of its author. Anyone with the cluster lock can verify it.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -35,23 +32,6 @@ impl Notes {
             signature: note.signature.to_vec(),
         });
         exported.collect()
-    }
-
-    /// Encodes the notes that should be saved, but that [`Self::take_unsaved`] leaves out because
-    /// of their length. They're saved separately, because earlier versions reject a file that
-    /// contains them.
-    pub fn long_notes(&self) -> Vec<u8> {
-        let is_long = |((_, kind, _), note): &(&NoteKey, &SignedNote)| {
-            let limits = Limits::for_kind(kind);
-            limits.is_lasting() && !limits.is_stored(&note.body)
-        };
-        let notes = self
-            .kept
-            .iter()
-            .filter(is_long)
-            .map(|(note_key, note)| entry(note_key, note))
-            .collect();
-        Exchange { notes, ..Exchange::default() }.encode_to_vec()
     }
 
     /// Whether the author has signed this note for this cluster.

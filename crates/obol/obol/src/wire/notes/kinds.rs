@@ -1,7 +1,5 @@
 //! The kinds of notes (the operators' signed statements), and the limits for each. A new kind needs
 //! a row in [`KINDS`].
-//!
-//! "Earlier versions" are Hearth versions from before these limits existed (protocol revision 0).
 
 use hearth_types::{DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS};
 use thiserror::Error;
@@ -19,8 +17,6 @@ pub(super) const CLOCK_TOLERANCE_MS: u64 = 10 * MINUTE_MS;
 /// Maximum number of operators in a cluster that exchanges all kinds. Larger ones only exchange
 /// deposit notes, because their lists of notes would be too long.
 pub(super) const MAX_OPERATORS: usize = 32;
-/// Body length limit of earlier versions. They reject a message with a longer body.
-const EARLIER_BODY_BYTES: usize = 1 << 10;
 
 /// Period of notes that stay until another one replaces them.
 const FOREVER: u64 = u64::MAX;
@@ -188,18 +184,6 @@ impl Limits {
     /// forwarded as soon as they arrive.
     pub(super) const fn is_lasting(&self) -> bool {
         self.kept_ms >= DAY_MS
-    }
-
-    /// Whether a note with this body is saved in the main file. Earlier versions reject that file
-    /// if it has longer notes.
-    pub(super) const fn is_stored(&self, body: &[u8]) -> bool {
-        self.is_lasting() && body.len() <= EARLIER_BODY_BYTES
-    }
-
-    /// Whether a note with this body can be sent to earlier versions. They keep only 16 notes per
-    /// operator, so they only get the kinds that have a single note.
-    pub(super) const fn fits_earlier_versions(&self, body: &[u8]) -> bool {
-        self.notes == 1 && self.is_stored(body)
     }
 
     /// Latest allowed expiry for a note that was created at `at_ms`.

@@ -6,8 +6,7 @@ use super::{NoteKey, SignedNote};
 const NOTES_BYTES: usize = 256 << 10;
 /// Length of a note in a message, without its kind, subject and body.
 const ENTRY_BYTES: usize = 128;
-/// Revision of the protocol. From 1 on, nodes know the limits of each kind and accept notes in a
-/// request.
+/// Revision of the protocol. Hearth 0.3.0 only sends all notes to a peer that states it.
 pub(super) const REVISION: u32 = 1;
 
 /// A signed note on the wire. `share` is its author's share index.
@@ -57,7 +56,7 @@ pub(super) struct Exchange {
     /// Whether there are more notes than fit.
     #[prost(bool, tag = "3")]
     pub(super) more: bool,
-    /// Revision of the sender's protocol. 0: an earlier version.
+    /// Revision of the sender's protocol.
     #[prost(uint32, tag = "4")]
     pub(super) revision: u32,
     /// Whether the sender has opted out of coordinating planned downtime.

@@ -85,14 +85,11 @@ fn news_reach_an_operator_through_another_one() {
     let mut priya = no_notes();
     add_absence(&mut maya, 0, 0, 0, b"tonight");
     let news = maya.drain_new_notes().unwrap();
-    assert!(
-        !news.concerns_earlier_versions && maya.drain_new_notes().is_none(),
-        "earlier versions cannot store it"
-    );
-    let (answer, received) = sam.handle_request(operator(0), &news.request, NOW).unwrap();
-    assert!(received.new && received.accepts_pushed_notes);
+    assert!(maya.drain_new_notes().is_none());
+    let (answer, received) = sam.handle_request(operator(0), &news, NOW).unwrap();
+    assert!(received.new);
     assert!(!maya.receive(operator(1), &answer, NOW).unwrap().new);
-    let forwarded = sam.drain_new_notes().unwrap().request;
+    let forwarded = sam.drain_new_notes().unwrap();
     assert!(priya.handle_request(operator(1), &forwarded, NOW).unwrap().1.new);
     assert_eq!(bodies(&priya), bodies(&maya));
     assert!(
@@ -101,12 +98,7 @@ fn news_reach_an_operator_through_another_one() {
     );
     // The state of a node is outdated soon, so each node sends only its own.
     maya.add_own(operator(0), &key(0), note("state", 0, 0, b"well")).unwrap();
-    assert!(
-        sam.handle_request(operator(0), &maya.drain_new_notes().unwrap().request, NOW)
-            .unwrap()
-            .1
-            .new
-    );
+    assert!(sam.handle_request(operator(0), &maya.drain_new_notes().unwrap(), NOW).unwrap().1.new);
     assert!(sam.drain_new_notes().is_none() && priya.take_unsaved().is_some());
 }
 
@@ -117,7 +109,7 @@ fn every_message_shows_whether_its_sender_takes_part_in_agreements() {
     for abstains in [false, true] {
         maya.set_abstains(abstains);
         add_absence(&mut maya, 0, 0, 0, &[u8::from(abstains)]);
-        for request in [maya.encode_summary(), maya.drain_new_notes().unwrap().request] {
+        for request in [maya.encode_summary(), maya.drain_new_notes().unwrap()] {
             assert_eq!(
                 sam.handle_request(operator(0), &request, NOW).unwrap().1.abstains,
                 abstains
@@ -301,20 +293,13 @@ fn endless_notes_are_dropped_until_their_author_slows_down() {
 }
 
 #[test]
-fn earlier_versions_receive_only_notes_that_they_can_store() {
+fn every_message_states_the_revision_that_0_3_0_requires() {
     let mut maya = no_notes();
-    for (kind, bytes) in
-        [("deposit", 9), ("about", 1 << 10), ("state", 9), ("absence", 9), ("later", 9)]
-    {
-        maya.add_own(operator(0), &key(0), note(kind, 0, 0, &vec![0; bytes])).unwrap();
+    add_absence(&mut maya, 0, 0, 0, b"tonight");
+    let (answer, _) = maya.handle_request(operator(1), &no_notes().encode_summary(), NOW).unwrap();
+    for message in [answer, maya.encode_summary(), maya.drain_new_notes().unwrap()] {
+        assert_eq!(Exchange::decode(&message[..]).unwrap().revision, 1);
     }
-    maya.add_own(operator(1), &key(1), note("about", 0, 0, &[0; 2 << 10])).unwrap();
-    assert!(maya.drain_new_notes().unwrap().concerns_earlier_versions);
-    let request = Exchange::default().encode_to_vec();
-    let (answer, received) = maya.handle_request(operator(2), &request, NOW).unwrap();
-    let answer = Exchange::decode(&answer[..]).unwrap();
-    let kinds: Vec<_> = answer.notes.iter().map(|entry| entry.kind.as_str()).collect();
-    assert_eq!((kinds, received.accepts_pushed_notes), (vec!["about", "deposit"], false));
 }
 
 #[test]

@@ -2,26 +2,48 @@
 //! folder that earlier versions used. That folder also holds other files: on macOS it is the data
 //! directory, and on Windows it holds the binaries.
 //!
-//! The new folder only gets its name once all files are in it. The originals are deleted a day
-//! later, so that the previous version still works if an update is rolled back.
+//! The new folder only gets its name once all files are in it. Then the originals are deleted.
 
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
 
 use hearth_files::write::{create, create_folder, parent, sync_folder};
 use hearth_slashing::RollbackMarker;
 use zeroize::Zeroizing;
 
-use super::{COMPUTER_ID_FILE, MARKERS_FOLDER, SEALING_SECRET_FILE, create_private_all};
+use super::{
+    COMPUTER_ID_FILE, Installation, MARKERS_FOLDER, SEALING_SECRET_FILE, create_private_all,
+};
 use crate::draft::{Draft, copy_private};
 
 /// File in the new folder that holds the earlier folder's path, until the originals are deleted.
 pub(super) const MOVED_FROM_FILE: &str = "moved-from";
-/// How long the original files are kept after they have been copied.
-const ORIGINALS_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 const PRIVATE_MODE: u32 = 0o600;
+
+impl Installation {
+    /// Moves the files from an earlier version's folder to the current location. The node calls
+    /// this when it starts. If a step fails, a later start repeats it.
+    #[must_use]
+    pub fn migrate_folder(mut self) -> Self {
+        if let Some(target) = self.migration_target.clone() {
+            // The copy may also fail because another process has finished the same move first.
+            if let Err(error) = copy(&self.folder, &target)
+                && !target.is_dir()
+            {
+                tracing::warn!(%error, "cannot move the state folder, using the earlier one");
+                return self;
+            }
+            self.folder = target;
+            self.migration_target = None;
+        }
+
+        if let Err(error) = delete_originals(&self.folder) {
+            tracing::warn!(%error, "cannot delete the earlier state folder");
+        }
+        self
+    }
+}
 
 /// The installation's files that exist in this folder. Saved SSV event logs aren't included,
 /// because they can be downloaded again.
@@ -67,11 +89,7 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     if to.is_file() {
         return Err(ErrorKind::NotADirectory.into());
     }
-    match fs::rename(&folder, to) {
-        // Another process has finished the same move first.
-        Err(_) if to.is_dir() => Ok(()),
-        renamed => renamed.and_then(|()| sync_folder(parent(to))),
-    }
+    fs::rename(&folder, to)
 }
 
 /// Whether a file in the markers' folder is a rollback marker. The other files are empty lock
@@ -80,21 +98,20 @@ fn is_marker(file: &Path) -> bool {
     file.extension().is_some_and(|kind| kind == "json")
 }
 
-/// Deletes the originals of the files in `folder`, if they were copied at least a day ago. Until
-/// then an earlier version may still run and update its rollback markers, so newer ones are copied
-/// over first.
-pub(super) fn delete_original(folder: &Path, now: SystemTime) -> io::Result<()> {
+/// Deletes the originals of the files in `folder`, if there are any.
+///
+/// Versions up to 0.3.0 kept them for a day, in which an earlier one may have run again. So newer
+/// rollback markers are copied first.
+fn delete_originals(folder: &Path) -> io::Result<()> {
     let origin_file = folder.join(MOVED_FROM_FILE);
-    let copied_at = match fs::metadata(&origin_file) {
+    let earlier = match fs::read_to_string(&origin_file) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        found => found?.modified()?,
+        found => PathBuf::from(found?),
     };
-    let earlier = PathBuf::from(fs::read_to_string(&origin_file)?);
-    keep_newer_markers(&earlier.join(MARKERS_FOLDER), &folder.join(MARKERS_FOLDER))?;
 
-    if now.duration_since(copied_at).unwrap_or_default() < ORIGINALS_RETENTION {
-        return Ok(());
-    }
+    // The new folder's name must be on disk before it has the only copy of the sealing key.
+    sync_folder(parent(folder))?;
+    keep_newer_markers(&earlier.join(MARKERS_FOLDER), &folder.join(MARKERS_FOLDER))?;
     if has_other_key(&earlier, folder)? {
         return Err(io::Error::other(format!("{} has another sealing key", earlier.display())));
     }
@@ -164,17 +181,21 @@ fn has_other_key(earlier: &Path, folder: &Path) -> io::Result<bool> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::{Duration, SystemTime};
+
     use hearth_types::Epoch;
 
     use super::*;
+
+    const DAY: Duration = Duration::from_hours(24);
 
     #[test]
     fn newer_rollback_marker_outlasts_the_move() {
         let marker = |line: &str, starts, signed| {
             Some(RollbackMarker { line: line.into(), starts, signed: Epoch::new(signed) })
         };
-        let here = SystemTime::now() - 2 * ORIGINALS_RETENTION;
-        let there = SystemTime::now() - 3 * ORIGINALS_RETENTION;
+        let here = SystemTime::now() - 2 * DAY;
+        let there = SystemTime::now() - 3 * DAY;
         // The copy was written at `here`.
         for (name, original, written, copy, expected) in [
             (
@@ -204,7 +225,7 @@ mod tests {
             (
                 "a later history",
                 marker("b", 1, 5),
-                here + ORIGINALS_RETENTION,
+                here + DAY,
                 marker("a", 7, 9),
                 marker("b", 1, 5),
             ),
@@ -219,7 +240,7 @@ mod tests {
                 fs::File::options().write(true).open(&path).unwrap().set_modified(time).unwrap();
             }
             fs::write(folder.join(MOVED_FROM_FILE), earlier.to_str().unwrap()).unwrap();
-            delete_original(&folder, SystemTime::now() + 2 * ORIGINALS_RETENTION).unwrap();
+            delete_originals(&folder).unwrap();
             assert!(!earlier.join(MARKERS_FOLDER).exists(), "{name}");
             assert_eq!(
                 super::read_marker(&folder.join(MARKERS_FOLDER).join("0x11-1.json")).unwrap(),

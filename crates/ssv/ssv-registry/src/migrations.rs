@@ -1,7 +1,8 @@
 //! Reads the files in which earlier Hearth versions stored the state of SSV's contract.
 //!
 //! Those versions had a separate file for each [`Part`]: a SQLite database for an operator, and
-//! JSON for the others. The files are kept, so that a downgrade still works.
+//! JSON for the others. The files are kept, because a pruned execution client can't supply their
+//! events again.
 
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;

@@ -1,4 +1,5 @@
-//! Reads the contract's state from the JSON file that earlier Hearth versions wrote.
+//! Reads the contract's state from the JSON files and database rows that earlier Hearth versions
+//! wrote.
 
 use std::collections::BTreeSet;
 
@@ -14,6 +15,7 @@ use super::tables::{
     Count, IgnoredBecause, Owner, Published, RegisteredOperator, RegisteredShares, Registration,
     Removal, Tables,
 };
+use crate::operator_key::OperatorPublicKey;
 use crate::operators::{OperatorId, OperatorSet};
 
 /// The maximum size of a state file. Each registration takes about 500 bytes.
@@ -92,6 +94,36 @@ impl SavedRemoval {
 }
 
 impl NetworkState {
+    /// Restores an operator's state at `position` from the rows that an earlier Hearth version
+    /// saved. Returns `None` if a row is damaged.
+    ///
+    /// `has_bindings` says whether the rows include the bindings from all events up to that block.
+    pub fn from_rows(
+        key: &OperatorPublicKey,
+        position: BlockRef,
+        values: impl Iterator<Item = Option<String>>,
+        has_bindings: bool,
+    ) -> Option<Self> {
+        let mut tables = Tables { lacks_bindings: !has_bindings, ..Tables::default() };
+        for value in values {
+            tables.change(serde_json::from_str(&value?).ok()?);
+        }
+
+        // Earlier versions didn't check the key shares, so do that now.
+        for (validator, payload) in &tables.payloads {
+            if !tables.shares.contains_key(validator) {
+                let operators = &tables.validators.get(validator)?.cluster.operators;
+                let shares = RegisteredShares::from_payload(
+                    validator,
+                    operators,
+                    &hex::decode(payload).ok()?,
+                );
+                tables.shares.insert(*validator, shares);
+            }
+        }
+        Some(Self::restored(position, tables, Scope::Operator(key.to_string())))
+    }
+
     /// Reads a saved state, whichever network it's for.
     pub fn from_any_json(json: &[u8]) -> Option<Self> {
         Self::from_saved(serde_json::from_slice(json).ok()?)
