@@ -36,7 +36,7 @@ pub(crate) async fn read_stopped_node_log(
 
     let max_lines = MAX_LINES.to_string();
     let all =
-        run_for_json(program, folder, &["logs", "--lines", &max_lines].map(OsStr::new)).await?;
+        run_for_json(program, folder, &["logs", "--limit", &max_lines].map(OsStr::new)).await?;
     let all: LogsReply = serde_json::from_value(all).map_err(unreadable)?;
     serde_json::to_value(request.answer(&all.lines)).map_err(unreadable)
 }
@@ -48,8 +48,8 @@ impl CollectedReport {
         let temp_dir =
             tempfile::tempdir().map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         let path = temp_dir.path().join(REPORT_FILE);
-        let report =
-            run_for_json(program, folder, &[OsStr::new("diagnostics"), path.as_os_str()]).await?;
+        let arguments = [OsStr::new("doctor"), OsStr::new("report"), path.as_os_str()];
+        let report = run_for_json(program, folder, &arguments).await?;
         // Dropping the previous temporary folder deletes the earlier report.
         *self.lock_report() = Some(temp_dir);
         Ok(report)
@@ -126,11 +126,11 @@ mod tests {
         let request = json!({ "path": target });
         assert_eq!(report.save(&request).unwrap_err().code, ErrorCode::NotReady);
         let program =
-            program(home.path(), r#"echo "$1 $3 $4" >"$2"; echo '{"files":[]}'"#).unwrap();
+            program(home.path(), r#"echo "$1 $2 $4 $5" >"$3"; echo '{"files":[]}'"#).unwrap();
         let shown = report.collect(&program, Path::new("/own")).await.unwrap();
         assert_eq!(shown, json!({"files": []}));
         report.save(&request).unwrap();
-        assert_eq!(fs::read_to_string(&target).unwrap(), "diagnostics --json --data-dir\n");
+        assert_eq!(fs::read_to_string(&target).unwrap(), "doctor report --json --data-dir\n");
         assert_eq!(report.save(&request).unwrap_err().code, ErrorCode::Unwritable, "it exists");
     }
 
@@ -144,7 +144,8 @@ mod tests {
             line
         };
         let lines = [line(1, "info"), line(2, "error")];
-        let all = json!({"lines": lines, "more": false, "last": 2, "components": []});
+        let all =
+            json!({"lines": lines, "more": false, "last": 2, "components": [], "explanations": []});
         let path = program(home.path(), &format!("echo '{all}'")).unwrap();
         let found = read_stopped_node_log(&path, Path::new("/own"), json!({"level": "warn"}))
             .await

@@ -62,7 +62,7 @@ pub(crate) fn seat_command(request: &SeatCommandRequest) -> Result<SeatCommand, 
         steps.push(format!("hearth config set beacon-nodes '{url}' {DATA_DIR}"));
     }
     steps.extend([
-        format!("hearth join '{link}' --name 'Computer {seat}' {DATA_DIR}"),
+        format!("hearth cluster join '{link}' --nickname 'Computer {seat}' {DATA_DIR}"),
         format!("hearth backup create ~/seat-{seat}.hearthbackup {DATA_DIR}"),
     ]);
     Ok(SeatCommand { link, command: steps.join(" && ") })
@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn command_starts_the_service_takes_the_seat_and_makes_a_backup() {
         let expected = "hearth prepare-service && sudo systemctl enable --now hearth@$USER \
-            && hearth join 'LINK' --name 'Computer 2' --data-dir ~/.local/share/hearth \
+            && hearth cluster join 'LINK' --nickname 'Computer 2' --data-dir ~/.local/share/hearth \
             && hearth backup create ~/seat-2.hearthbackup --data-dir ~/.local/share/hearth";
         assert_eq!(command(LINK, 2, None), Some(expected.replace("LINK", LINK)));
     }
@@ -142,7 +142,7 @@ mod tests {
     fn beacon_node_is_set_before_joining_and_cannot_leave_its_quotes() {
         let built = command(LINK, 2, Some("http://[::1]:5052/?a=1&b=2")).unwrap();
         let expected = "$USER && hearth config set beacon-nodes 'http://[::1]:5052/?a=1&b=2' \
-            --data-dir ~/.local/share/hearth && hearth join";
+            --data-dir ~/.local/share/hearth && hearth cluster join";
         assert!(built.contains(expected), "{built}");
 
         for url in ["", "--yes", "http://", "http://a'b", "http://a\\", "http://a\nb", "http://a b"]

@@ -72,7 +72,7 @@ impl DemoProcess {
         let mut command = windowless_command(program);
         command.args(["demo", "--held"]);
         if kind == PracticeKind::Rehearsal {
-            command.arg("--rehearse");
+            command.arg("--practice");
         }
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(no_response)?;

@@ -106,7 +106,7 @@ pub enum Incident {
     LoseComputer,
     /// Its clients change.
     Clients(Clients),
-    /// Its owner runs `hearth resume`.
+    /// Its owner runs `hearth validator resume`.
     Resume,
 }
 

@@ -87,5 +87,5 @@ function parseList(text: string): string[] {
 
 /** The command that exports a month's report, or `null` if `month`, which may come from a server, isn't `YYYY-MM`. */
 export function reportCommand(month: string): string | null {
-  return /^\d{4}-\d\d$/.test(month) ? `hearth report ${month} --json` : null;
+  return /^\d{4}-\d\d$/.test(month) ? `hearth cluster report ${month} --json` : null;
 }

@@ -26,7 +26,7 @@ describe("a staker with computers of their own", () => {
       await copy.click();
       await eventually(async () => {
         const copied = await page.evaluate(() => navigator.clipboard.readText());
-        expect(copied).toMatch(/'http:\/\/attic:5052' && hearth join 'hearth:\/\/join\/1\/seat2/);
+        expect(copied).toMatch(/'http:\/\/attic:5052' && hearth cluster join 'hearth:\/\/join\/1\/seat2/);
       });
       await page.keyboard.press("Escape");
 

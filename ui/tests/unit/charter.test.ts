@@ -15,7 +15,7 @@ test("a month has its name and year", () => {
 });
 
 test("the command that exports a report only accepts a month", () => {
-  expect(reportCommand("2026-11")).toBe("hearth report 2026-11 --json");
+  expect(reportCommand("2026-11")).toBe("hearth cluster report 2026-11 --json");
   for (const month of ["", "2026-11; id", "$(id) 2026-11", "2026-11\n"]) expect(reportCommand(month)).toBeNull();
 });
 

@@ -1,5 +1,5 @@
 //! The protocol for a practice run: one JSON object per line, between the app and
-//! `hearth demo --rehearse --held`.
+//! `hearth demo --practice --held`.
 //!
 //! In a practice run (or *rehearsal*), the user sets up a cluster on a simulated chain, and Hearth
 //! plays the other operators and the wallets. The app writes [`RehearsalRequest`]s and reads

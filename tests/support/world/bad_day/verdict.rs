@@ -23,7 +23,7 @@ pub enum Ending {
     /// so. Their owners repaired the beacon nodes.
     Repaired,
     /// The operators could not know that a vote was safe, and said so. Their owners ran
-    /// `hearth resume`.
+    /// `hearth validator resume`.
     Resumed,
     /// A vote would have been slashable, and the operators said so. The chain justified again.
     Justified,

@@ -63,7 +63,7 @@ export function logs({ level, component, slot, text, before, after, limit }: Log
   };
 }
 
-/** Report as `hearth diagnostics` writes it. */
+/** Report as `hearth doctor report` writes it. */
 export const REPORT: Report = {
   files: [
     {

@@ -22,7 +22,7 @@ export function fakeSeatCommand({ link, seat, beacon_node: url }: SeatCommandReq
     "hearth prepare-service",
     "sudo systemctl enable --now hearth@$USER",
     ...(url === null ? [] : [`hearth config set beacon-nodes '${url}'`]),
-    `hearth join '${link}' --name 'Computer ${seat}'`,
+    `hearth cluster join '${link}' --nickname 'Computer ${seat}'`,
   ];
   return Promise.resolve({ link, command: steps.join(" && ") });
 }

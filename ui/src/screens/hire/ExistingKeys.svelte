@@ -167,8 +167,8 @@
     <p><strong>{t("ssv.cluster.whole")}</strong></p>
     <ol class="stack">
       <li>{t("ssv.cluster.stop")}</li>
-      <li>{t("ssv.cluster.export")} <code class="box">hearth export charon FOLDER</code></li>
-      <li>{t("ssv.cluster.combine")} <code class="box">hearth combine --cluster-dir FOLDER</code></li>
+      <li>{t("ssv.cluster.export")} <code class="box">hearth charon export FOLDER</code></li>
+      <li>{t("ssv.cluster.combine")} <code class="box">hearth keys combine --cluster-dir FOLDER</code></li>
       <li>{t("ssv.cluster.history")}</li>
       <li>{t("ssv.cluster.move")}</li>
     </ol>

@@ -72,7 +72,7 @@
     {#if savedPath !== null}<strong>{t("report.saved", { path: savedPath })}</strong>{/if}
   </p>
   {#if app === null}
-    <Card><p>{t("report.command")} <code class="number">hearth diagnostics</code></p></Card>
+    <Card><p>{t("report.command")} <code class="number">hearth doctor report</code></p></Card>
   {:else if report !== null}
     <div>
       <Segmented

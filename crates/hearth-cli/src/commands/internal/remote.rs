@@ -59,8 +59,8 @@ impl Host for Server {
         let done = match task {
             Task::Facts => Ok(json!(self.facts().await)),
             Task::Start => self.start().await.map(|()| Value::Null),
-            Task::Log => self.output_of(&["logs", "--lines", &MAX_LINES.to_string()]).await,
-            Task::Report => self.output_of(&["diagnostics", "--preview"]).await,
+            Task::Log => self.output_of(&["logs", "--limit", &MAX_LINES.to_string()]).await,
+            Task::Report => self.output_of(&["doctor", "report", "--preview"]).await,
             Task::Zone => Ok(json!(clock::utc_offset_minutes(clock::now()))),
         };
         let code = if task == Task::Start { ErrorCode::NotRunning } else { ErrorCode::Unreadable };

@@ -20,10 +20,8 @@ use crate::plan_text::{LINK_REVEALS_IP, PlanText, SEAT_REVEALS_IP, lido_of, plan
 /// Shown to a new operator after [`announcement`], which says what their node will share.
 const TURN_OFF: &str = "To turn this off later, run `hearth config set explain-duties never` and `hearth config privacy --stop all`.";
 
-/// Instructions for the organizer to pass on. They include the old command, because the invited
-/// operators may not have updated yet.
-const HOW_TO_JOIN: &str = "They open it in the app, or run: hearth cluster join 'LINK'\n\
-    In older versions, that command is: hearth join 'LINK'";
+/// Instructions for the organizer to pass on.
+const HOW_TO_JOIN: &str = "They open it in the app, or run: hearth cluster join 'LINK'";
 const HOW_TO_STAY: &str = "Existing operators don't need a link. They accept on the Home page, or run the command without 'LINK'.";
 
 /// A piece of text that's printed as a whole, and only printed again if it changes.
