@@ -404,6 +404,6 @@ async fn friend_without_a_way_out_learns_why_and_what_helps() {
     assert!(remedy.contains("Check that the node's computer is online"), "{remedy}");
 
     let folder = world.folder.path().join(NOOR).display().to_string();
-    let told = output_text(&run(&["reach", "--data-dir", &folder]));
+    let told = output_text(&run(&["doctor", "network", "--data-dir", &folder]));
     assert!(told.contains(&stuck.reach.found) && told.contains(&remedy), "{told}");
 }

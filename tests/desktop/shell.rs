@@ -65,7 +65,7 @@ impl Setup {
 
     /// Number of duties that the node has sent.
     fn duties_done(&self) -> usize {
-        let output = run(&["duties", "--json", "--data-dir", &self.node]);
+        let output = run(&["validator", "duties", "--json", "--data-dir", &self.node]);
         let reply: Value = serde_json::from_slice(&output.stdout)
             .unwrap_or_else(|_| panic!("{}", output_text(&output)));
         let duties = reply["duties"].as_array().expect("a list");

@@ -257,10 +257,10 @@ fn commands_show_and_stop_a_running_node() {
     let view = json(&["status"]);
     assert_eq!(view["clusters"][0]["seats"].as_array().map(Vec::len), Some(4), "{view:#}");
     assert_eq!(view["clusters"][0]["seats"][0]["me"], true, "{view:#}");
-    assert_eq!(json(&["duties"])["duties"].as_array().map(Vec::len), Some(0));
+    assert_eq!(json(&["validator", "duties"])["duties"].as_array().map(Vec::len), Some(0));
     assert!(ask(&["alerts"]).status.success());
-    assert_eq!(json(&["diversity"])["verdict"]["uncertain"], true, "no client is known");
-    assert_eq!(json(&["drill", "what-if", "--operator", "2"])["duties"], 0);
+    assert_eq!(json(&["cluster", "diversity"])["verdict"]["uncertain"], true, "no client is known");
+    assert_eq!(json(&["cluster", "drill", "what-if", "--operator", "2"])["duties"], 0);
 
     let closed = ask(&["slashing", "show"]);
     assert!(output_text(&closed).contains("still starting"), "{}", output_text(&closed));

@@ -452,7 +452,8 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
 
     std::fs::write(lobby.place.path().join("typed"), "the password").expect("the folder is ours");
     let keystores = "--split-keys-dir solo --password-file typed";
-    let options = format!("friends --network devnet --name Sam --address 127.0.0.1:1 {keystores}");
+    let options =
+        format!("friends --network devnet --nickname Sam --address 127.0.0.1:1 {keystores}");
     assert_ends(
         sam.create(&options),
         false,
@@ -462,7 +463,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     // A failed attempt to join another cluster doesn't get in the way.
     let maya = &mut lobby.all[1];
     let withdrawn = maya.invites(maya.plan(1)).await;
-    assert_ends(maya.create("--cancel"), true, &["Invitation canceled."]);
+    assert_ends(maya.cluster("cancel"), true, &["Invitation canceled."]);
     let sam = &mut lobby.all[0];
     sam.takes(&withdrawn[0]).await.expect("only the organizer knows that it's withdrawn");
     sam.sees("that nobody responds", |forming| forming.trouble.is_some()).await;
@@ -471,7 +472,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     let planned = sam.sees("the plan", |_| true).await.plan;
     assert_eq!((planned.split, planned.withdrawal_address), (vec![known], BURN_ADDRESS.to_owned()));
     // The command cannot choose a port that stays free during the restart.
-    assert_ends(sam.create("--cancel"), true, &["Invitation canceled."]);
+    assert_ends(sam.cluster("cancel"), true, &["Invitation canceled."]);
     sam.window.open_keystores(open("the password")).await.expect("they open");
 
     let plan = PlanClusterRequest { split: Some(vec![known]), ..sam.plan(1) };
@@ -901,7 +902,8 @@ async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
     let shown = organizer.log();
     assert_eq!(shown.matches(&links[2]).count(), 1, "the list isn't repeated: {shown}");
     assert!(
-        shown.contains("hearth join 'LINK'\n") && shown.contains("cluster cancel --data-dir"),
+        shown.contains("hearth cluster join 'LINK'\n")
+            && shown.contains("cluster cancel --data-dir"),
         "{shown}"
     );
     drop(organizer);

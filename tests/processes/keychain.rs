@@ -58,7 +58,7 @@ impl Session {
         bus.wait_for("unix:path=");
         create_cluster(&path("cluster"), "friends", 4, GENESIS_FORK_VERSION, &[]);
         let session = Self { keychain: None, _bus: bus, home };
-        session.hearth(&["import", "charon", "cluster/node0", "--data-dir", "node0"]);
+        session.hearth(&["charon", "import", "cluster/node0", "--data-dir", "node0"]);
         Some(session)
     }
 

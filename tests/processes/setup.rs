@@ -116,9 +116,8 @@ fn config_changes_a_running_node(folder: &Path) {
 
     assert!(hearth_in(folder, "config set graffiti From home").0);
     assert_eq!(hearth_in(folder, "config get graffiti"), (true, "From home\n".to_owned()));
-    assert!(
-        hearth_in(folder, "settings --listen 127.0.0.1:4001 --json").1.contains("127.0.0.1:4001")
-    );
+    assert!(hearth_in(folder, "config set listen 127.0.0.1:4001").0);
+    assert!(hearth_in(folder, "config get listen --json").1.contains("127.0.0.1:4001"));
     assert!(hearth_in(folder, "config unset listen").0);
 
     assert!(!hearth_in(folder, "config set no-verify true").0, "it needs a confirmation");
@@ -208,7 +207,7 @@ async fn added_channel_is_tested_and_survives_a_restart() {
     let (node, window) = new_node(folder.path()).await;
     let channels = |arguments: &[&str]| {
         let data_dir = folder.path().display().to_string();
-        run(&[&["channels"], arguments, &["--data-dir", &data_dir]].concat())
+        run(&[&["alerts", "channels"], arguments, &["--data-dir", &data_dir]].concat())
     };
     assert!(output_text(&channels(&[])).contains("No notification channels"));
     let secret = secret.display().to_string();
@@ -256,7 +255,7 @@ fn import_keeps_the_sealing_key_outside_the_data_folder() {
         .expect("there is a home");
     std::fs::create_dir_all(&data).expect("the folder is ours");
     let mut import = Command::new(hearth());
-    import.args(["import", "charon"]).arg(charon.join("node0")).arg("--data-dir").arg(&data);
+    import.args(["charon", "import"]).arg(charon.join("node0")).arg("--data-dir").arg(&data);
     import.env_clear().env("HOME", home.path());
     // Without this variable, the import would find the developer's keychain.
     import.env(

@@ -168,7 +168,8 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
         output.contains("The remaining deposit is 31 ETH") && output.contains("key share proven"),
         "{output}"
     );
-    let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
+    let refused =
+        output_text(&run(&["validator", "deposit", "file", "--yes", "--data-dir", &home]));
     assert!(refused.contains("backup hasn't been tested"), "{refused}");
     let backup = cluster.folder().join("maya.hearthbackup").display().to_string();
     let passphrase = cluster.folder().join("passphrase");
@@ -181,7 +182,8 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
         assert!(output.status.success(), "{}", output_text(&output));
     }
     wait_for_view(&mut maya, "every operator is ready, still", all_ready).await;
-    let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
+    let refused =
+        output_text(&run(&["validator", "deposit", "file", "--yes", "--data-dir", &home]));
     assert!(refused.contains("hearth validator deposit confirm 3 --backup"), "{refused}");
     for operator in ["2", "3"] {
         assert!(
@@ -194,7 +196,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
         |view: &NodeView| only(view).seats.iter().all(|seat| seat.me || seat.backup.is_done());
     wait_for_view(&mut maya, "the backups of the others are confirmed", backed_up).await;
     let other = format!("0x{}00dead", "11".repeat(17));
-    for command in [["deposit", "start"], ["stake", "deposit"]] {
+    for command in [["validator", "deposit", "file"], ["validator", "deposit", "send"]] {
         for (options, reason) in [
             (&[][..], "needs confirmation"),
             (&["--yes", "--withdrawal-address", &other], "you pasted"),
@@ -207,23 +209,24 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
             );
         }
     }
-    for command in [&["deposit", "start", "--yes"][..], &["deposit", "undo"]] {
+    for command in [&["validator", "deposit", "file", "--yes"][..], &["deposit", "undo"]] {
         let output = run(&[command, &["--data-dir", &home]].concat());
         assert!(output.status.success(), "{}", output_text(&output));
-        let is_announced = command.contains(&"start");
+        let is_announced = command.contains(&"file");
         wait_for_view(&mut maya, "the announcement", |view| {
             only(view).deposit.said.is_empty() != is_announced
         })
         .await;
     }
-    let started = run(&["deposit", "start", "--yes", "--json", "--data-dir", &home]);
+    let started = run(&["validator", "deposit", "file", "--yes", "--json", "--data-dir", &home]);
     let file: DepositFile = serde_json::from_slice(&started.stdout).expect("the file as JSON");
     assert!(
         file.path.ends_with("deposit-data.json"),
         "it is not the file for the rest: {}",
         file.path
     );
-    let refused = output_text(&run(&["stake", "deposit", "--yes", "--data-dir", &home]));
+    let refused =
+        output_text(&run(&["validator", "deposit", "send", "--yes", "--data-dir", &home]));
     assert!(refused.contains("Wait for the pending deposits"), "{refused}");
 
     let head = cluster.chain.lock().head();
@@ -294,7 +297,7 @@ async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
         (&["status"][..], "DO NOT DEPOSIT"),
         (&["deposit"], "DO NOT DEPOSIT"),
         (&["deposit", "--json"], "DO NOT DEPOSIT"),
-        (&["deposit", "start", "--yes"], "DO NOT DEPOSIT"),
+        (&["validator", "deposit", "file", "--yes"], "DO NOT DEPOSIT"),
     ] {
         let output = output_text(&run(&[arguments, &["--data-dir", &home]].concat()));
         assert!(

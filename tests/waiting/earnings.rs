@@ -28,7 +28,7 @@ fn shown(cluster: &TestCluster) -> EarningsView {
 /// Compared votes of the cluster, as the first operator sees them.
 fn compared(cluster: &TestCluster) -> VoteSums {
     let home = cluster.home(1).display().to_string();
-    let output = run(&["performance", "--json", "--data-dir", &home]).stdout;
+    let output = run(&["validator", "performance", "--json", "--data-dir", &home]).stdout;
     serde_json::from_slice(&output).map(|reply: PerformanceReply| reply.after).unwrap_or_default()
 }
 

@@ -7,11 +7,12 @@ use hearth_home::Installation;
 use hearth_tests::{TestCluster, hearth, output_text};
 use hearth_types::{Epoch, LockHash, ShareIndex, ValidatorIndex};
 
-/// Runs `hearth exit-by-file` for an operator. Returns whether it succeeded, and its output.
+/// Runs `hearth validator exit-by-file` for an operator. Returns whether it succeeded, and its output.
 fn exit_by_file(cluster: &TestCluster, number: u8, words: &str) -> (bool, String) {
     let mut command = Command::new(hearth());
     command.current_dir(cluster.folder()).env("HEARTH_STATE_DIR", cluster.folder().join("state"));
-    command.arg("exit-by-file").args(words.split(' ')).args(["--beacon-node", &cluster.url]);
+    command.args(["validator", "exit-by-file"]).args(words.split(' '));
+    command.args(["--beacon-node", &cluster.url]);
     let output =
         command.arg("--data-dir").arg(cluster.home(number)).output().expect("hearth starts");
     (output.status.success(), output_text(&output))
@@ -34,7 +35,7 @@ async fn stopped_key_shares_sign_an_exit_together_with_those_in_use() {
         .expect("a record");
     for number in 1..=4 {
         let (is_signed, text) =
-            exit_by_file(&cluster, number, &format!("sign 2 --yes --output {number}.json"));
+            exit_by_file(&cluster, number, &format!("sign 2 --yes --output-file {number}.json"));
         assert!(is_signed, "{text}");
     }
     // Operator 4 sends its signature in the name of operator 3.

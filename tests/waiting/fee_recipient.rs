@@ -61,9 +61,10 @@ async fn fee_recipient_changes_once_enough_operators_agree() {
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
     let others = blocks_pay(&mut cluster, Slot::new(0), agreed).await;
     assert_eq!(others, BTreeSet::new(), "blocks pay the address in the lock");
-    let paid = |cluster: &TestCluster, number: u8| cluster.ask(number, &["fee-recipient"]);
+    let paid =
+        |cluster: &TestCluster, number: u8| cluster.ask(number, &["validator", "fee-recipient"]);
     let want = |cluster: &TestCluster, number: u8, address: &str| {
-        cluster.ask(number, &["fee-recipient", address, "--yes"])
+        cluster.ask(number, &["validator", "fee-recipient", address, "--yes"])
     };
 
     let mistyped = want(&cluster, 1, &WANTED.replace("5aAe", "5aAf"));
@@ -245,7 +246,7 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
             continue;
         }
         for number in 1..=3 {
-            let wanted = cluster.ask(number, &["fee-recipient", WANTED, "--yes"]);
+            let wanted = cluster.ask(number, &["validator", "fee-recipient", WANTED, "--yes"]);
             assert!(wanted.starts_with("exit status: 0"), "{wanted}");
         }
         let wanted = WANTED.parse().ok();

@@ -112,7 +112,7 @@ async fn exit_after_an_unknown_fork(cluster: &mut TestCluster) {
         wait_for_view(&mut cluster.window(number).await, "the unknown fork", is_after_fork).await;
         let is_prepared = |cluster: &TestCluster| {
             cluster
-                .ask(number, &["stake", "force-exit", "0", "--yes", "--json"])
+                .ask(number, &["validator", "force-exit", "0", "--yes", "--json"])
                 .contains("value_wei")
         };
         cluster.until("a forced exit", is_prepared).await;

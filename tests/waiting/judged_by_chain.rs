@@ -67,7 +67,7 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
             })
         })
         .await;
-    let duties = cluster.ask(1, &["duties", "--limit", "100"]);
+    let duties = cluster.ask(1, &["validator", "duties", "--limit", "100"]);
     assert!(duties.contains("PAYLOAD LOST") && duties.contains("fees paid to 0x"), "{duties}");
     assert!(!cluster.log(1).contains("wrong fee recipient"), "{}", cluster.log(1));
 }

@@ -118,7 +118,9 @@ async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() 
     cluster.epochs_pass(4).await;
     [one, others].iter().for_each(|rejects| rejects.store(false, Ordering::Relaxed));
     let is_listed = |cluster: &TestCluster| {
-        cluster.ask(4, &["duties", "--misses"]).contains("This node didn't participate")
+        cluster
+            .ask(4, &["validator", "duties", "--misses"])
+            .contains("This node didn't participate")
     };
     cluster.until("duties that no operator knew are missed", is_listed).await;
     cluster.epochs_pass(5).await;

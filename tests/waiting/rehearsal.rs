@@ -1,4 +1,4 @@
-//! A whole rehearsal, as the app drives it: over the lines of `hearth demo --rehearse --held`, and
+//! A whole rehearsal, as the app drives it: over the lines of `hearth demo --practice --held`, and
 //! the owner's socket. Every reply from a node has to pass the app's review.
 //!
 //! Some steps use the real commands instead, as a user does in a second terminal.
@@ -165,7 +165,7 @@ impl App {
     async fn start(home: &Path) -> Self {
         let mut command = Command::new(hearth());
         command
-            .args(["demo", "--rehearse", "--held"])
+            .args(["demo", "--practice", "--held"])
             .envs(["HOME", "HEARTH_STATE_DIR", "TMPDIR"].map(|name| (name, home)));
         let mut process = command
             .stdin(Stdio::piped())

@@ -127,28 +127,28 @@ async fn logs_metrics_and_responses_contain_no_secret() {
         // The beacon node rejects the message.
         for (server, arrives) in [(&receiver, true), (&cluster.url, false)] {
             fs::write(&address, format!("{server}/{CHANNEL_TOKEN}")).expect("the folder is ours");
-            let added =
-                cluster.ask(number, &["channels", "add", "webhook", "--secret-file", &address]);
+            let added = cluster
+                .ask(number, &["alerts", "channels", "add", "webhook", "--secret-file", &address]);
             assert_eq!(added.starts_with("exit status: 0"), arrives, "{added}");
             all.push(("a new channel".to_owned(), added));
         }
         for question in [
             &["status"][..],
             &["status", "--verbose"],
-            &["duties"],
+            &["validator", "duties"],
             &["alerts"],
-            &["logs", "--lines", "1000"],
-            &["diagnostics", "--preview"],
-            &["channels"],
-            &["checks"],
-            &["beacons"],
+            &["logs", "--limit", "1000"],
+            &["doctor", "report", "--preview"],
+            &["alerts", "channels"],
+            &["doctor"],
+            &["doctor", "beacons"],
             &["slashing", "show"],
-            &["fee-recipient"],
-            &["exit"],
+            &["validator", "fee-recipient"],
+            &["validator", "exit"],
         ] {
             for json in [&["--json"][..], &[]] {
                 let answer = cluster.ask(number, &[question, json].concat());
-                assert!(!answer.contains("Usage:"), "{question:?}: {answer}");
+                assert!(!answer.starts_with("exit status: 2"), "{question:?}: {answer}");
                 all.push((format!("{question:?}"), answer));
             }
         }

@@ -122,9 +122,9 @@ async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
     };
     shows(&["slashing", "show", "--cluster", "office"], &["Signing history"]);
     shows(&["slashing", "show"], &["Specify a cluster with --cluster"]);
-    shows(&["duties", "--cluster", "family"], &["sent", "included in the next block"]);
-    shows(&["validators"], &["Cluster \"family\"", "Cluster \"office\""]);
-    shows(&["duties"], &["  family  slot", "  office  slot"]);
+    shows(&["validator", "duties", "--cluster", "family"], &["sent", "included in the next block"]);
+    shows(&["validator", "list"], &["Cluster \"family\"", "Cluster \"office\""]);
+    shows(&["validator", "duties"], &["  family  slot", "  office  slot"]);
     shows(&["status"], &["Cluster \"family\"", "Cluster \"office\"", "office-old isn't running"]);
 
     // One operator goes offline. Both clusters continue with the other two.

@@ -122,7 +122,7 @@ async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
         let reason = "there are recent attestations on chain that may not be from this cluster";
         let waits = |cluster: &TestCluster| cluster.ask(number, &["status"]).contains(reason);
         cluster.until("every operator notices the program", waits).await;
-        let duties = cluster.ask(number, &["duties"]);
+        let duties = cluster.ask(number, &["validator", "duties"]);
         assert!(
             !duties.contains("done by the other operators"),
             "its votes count for the cluster: {duties}"

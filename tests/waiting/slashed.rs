@@ -34,7 +34,7 @@ async fn after_a_slashing_all_stop_until_three_operators_resume() {
         "{steps}"
     );
     let resume = |cluster: &TestCluster, number: u8| {
-        let resumed = cluster.ask(number, &["resume", "--yes"]);
+        let resumed = cluster.ask(number, &["validator", "resume", "--yes"]);
         assert!(resumed.contains("Your node will resume signing"), "{resumed}");
     };
     resume(&cluster, 1);

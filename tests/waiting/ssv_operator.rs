@@ -210,8 +210,8 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
 
     let second = "SSV 1, 2, 3 and 5";
     for (words, expected) in [
-        (&["validators", "--all"][..], second),
-        (&["diversity", "--cluster", second, "--operator", "5"], "5 SSV operator 5"),
+        (&["validator", "list", "--all"][..], second),
+        (&["cluster", "diversity", "--cluster", second, "--operator", "5"], "5 SSV operator 5"),
         (&["slashing", "show", "--cluster", second], "to slot"),
     ] {
         let text = succeeds(&cluster, words);
@@ -277,7 +277,7 @@ async fn second_signer_stops_one_validator_and_the_commands_reach_the_history_of
         succeeds(&cluster, &["slashing", "import", "--yes", &running])
             .contains("history for 2 validators")
     );
-    succeeds(&cluster, &["resume", "--yes", "--owner", &committee::OWNER.to_string()]);
+    succeeds(&cluster, &["validator", "resume", "--yes", "--owner", &committee::OWNER.to_string()]);
     wait_for_view(&mut window, "no stopped validator", |view| {
         view.clusters[0].signed_elsewhere == 0
     })

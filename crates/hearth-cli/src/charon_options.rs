@@ -17,12 +17,22 @@ use anyhow::bail;
 use clap::{Arg, ArgAction, Command};
 
 use crate::data_folder::folder_of;
-use crate::renamed::RENAMED;
 use absent::{ABSENT, Answer, FLAGS, alternative_command};
 
 /// Commands that both Charon and Hearth have, by the first word of Charon's name for them.
 const SHARED: [&str; 9] =
     ["run", "dkg", "edit", "create", "enr", "combine", "exit", "deposit", "relay"];
+
+/// Hearth's own names for those commands, which accept Charon's options too. The `validator`
+/// commands do more than Charon's `exit` and `deposit`, so Charon's variables must not affect them.
+const EQUIVALENTS: [([&str; 2], &str); 6] = [
+    (["keys", "combine"], "combine"),
+    (["charon", "create"], "create"),
+    (["charon", "dkg"], "dkg"),
+    (["charon", "edit"], "edit"),
+    (["cluster", "enr"], "enr"),
+    (["cluster", "relay"], "relay"),
+];
 
 /// The translated command line, and the notices to show to the user.
 pub(crate) struct Translated {
@@ -109,19 +119,12 @@ fn is_directory_option(word: &OsStr) -> bool {
     parts(word).is_some_and(|(name, _)| name == "data-dir" || name == "state-dir")
 }
 
-/// The first word of Charon's name for the command at `path`. Hearth 0.1.0 used the same names.
+/// The first word of Charon's name for the command at `path`, or else of Hearth's.
 fn charon_name<'a>(path: &[&'a str]) -> &'a str {
-    let first = path.first().copied().unwrap_or_default();
-    // The `validator` commands do more than Charon's `exit` and `deposit`, so Charon's variables
-    // must not affect them.
-    if first == "validator" {
-        return first;
+    match EQUIVALENTS.iter().find(|(own, _)| path.starts_with(own)) {
+        Some((_, name)) => name,
+        None => path.first().copied().unwrap_or_default(),
     }
-
-    let has_moved_here = |(old, new): &&(&str, &str)| {
-        SHARED.contains(old) && path.starts_with(&Vec::from_iter(new.split(' ')))
-    };
-    RENAMED.iter().find(has_moved_here).map_or(first, |(old, _)| old)
 }
 
 /// The state of the translation of one command line.

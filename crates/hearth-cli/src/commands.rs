@@ -2,9 +2,9 @@
 //! module's folder.
 
 mod alerts;
-mod aliases;
 mod backup;
 mod charon;
+mod charon_names;
 mod clients;
 mod cluster;
 mod config;
@@ -28,7 +28,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
-use crate::{conventions, help, option_headings, renamed};
+use crate::{conventions, help, option_headings};
 
 /// Run Ethereum validators together with other operators. Nobody holds the full key.
 #[derive(Parser)]
@@ -156,16 +156,14 @@ enum Command {
         shell: clap_complete::Shell,
     },
     #[command(flatten)]
-    Alias(aliases::Command),
+    CharonName(charon_names::Command),
     #[command(flatten)]
     Internal(internal::Command),
 }
 
 /// The whole tree, as the parser, the help and the completions use it.
 pub(crate) fn tree() -> clap::Command {
-    help::in_groups(renamed::describe_aliases(option_headings::apply(conventions::apply(
-        Cli::command(),
-    ))))
+    help::in_groups(option_headings::apply(conventions::apply(Cli::command())))
 }
 
 impl Cli {
@@ -192,7 +190,7 @@ impl Cli {
             Command::Charon(command) => charon::run(command),
             Command::Version(arguments) => Ok(version::run(&arguments)),
             Command::Completions { shell } => Ok(help::completions(shell, &tree())),
-            Command::Alias(command) => aliases::run(command),
+            Command::CharonName(command) => charon_names::run(command),
             Command::Internal(command) => internal::run(command),
         }
     }

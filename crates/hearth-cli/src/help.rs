@@ -129,7 +129,6 @@ pub(crate) fn write_man_pages(tree: &Command, folder: &Path) -> anyhow::Result<E
 mod tests {
     use super::*;
     use crate::commands::tree;
-    use crate::renamed::RENAMED;
 
     #[test]
     fn every_command_is_in_one_group_and_the_help_fits_a_screen() {
@@ -156,7 +155,7 @@ mod tests {
         assert!(page.contains("hearth backup create") && page.contains(r"\-\-data\-dir"), "{page}");
         assert!(folder.path().join("hearth.1").exists());
         assert!(!folder.path().join("hearth-signer.1").exists());
-        assert!(!folder.path().join("hearth-invite.1").exists());
+        assert!(!folder.path().join("hearth-dkg.1").exists());
     }
 
     #[test]
@@ -197,11 +196,6 @@ mod tests {
             }
         }
 
-        page += "\n## Names from version 0.1.0\n\nThese names keep working, with the same options, JSON and exit codes.\n";
-        page += "\n| In 0.1.0 | Now |\n| --- | --- |\n";
-        for (old, new) in RENAMED {
-            page += &format!("| `{old}` | `hearth {new}` |\n");
-        }
         hearth_testkit::assert_generated("docs/commands.md", &page);
     }
 }

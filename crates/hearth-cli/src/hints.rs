@@ -273,7 +273,7 @@ mod tests {
             "Add a member: hearth cluster create NAME@ --member",
             "Run: hearth backup create FILE@, then hearth backup test FILE@",
             "hearth logs -n 20@ shows more",
-            "The old name works too: hearth stake 0@",
+            "Charon's name works too: hearth exit 0@",
             // These stay as they are.
             "hearth status --data-dir other",
             "hearth config skip phone --data-dir=other",

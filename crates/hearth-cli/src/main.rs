@@ -9,7 +9,7 @@
 //! the commands:
 //!
 //! ```text
-//! parsing          charon_options, conventions, given, renamed, usage_error, help
+//! parsing          charon_options, conventions, given, usage_error, help
 //! shared options   relay_options, testnet, verify_options, invocation
 //! finding a node   data_folder, installation, node, service
 //! safeguards       sudo, accounts, practice, process
@@ -44,7 +44,6 @@ mod process;
 mod progress;
 mod prompt;
 mod relay_options;
-mod renamed;
 mod run_again;
 mod secret;
 mod service;

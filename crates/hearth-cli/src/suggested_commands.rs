@@ -1,5 +1,7 @@
-//! Tests that every command in a message, an alert, the help or the manual exists, with all its
+//! Tests that every command in a message, an alert, the help or the app exists, with all its
 //! options.
+
+mod manual;
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -42,13 +44,18 @@ static TREE: LazyLock<Command> = LazyLock::new(|| {
 });
 
 #[test]
-fn messages_help_and_manual_suggest_only_visible_commands() {
+fn messages_help_and_app_suggest_only_visible_commands() {
     let mut found = Vec::new();
-    for catalog in ["ui/messages/en.node.json", "ui/messages/en.log.json"] {
-        found.extend(in_catalog(catalog));
+    for catalog in ["en.json", "en.node.json", "en.log.json"] {
+        found.extend(in_catalog(&format!("ui/messages/{catalog}")));
     }
-    for file in files("crates", "rs") {
+    for file in [files("crates", "rs"), files("src-tauri/src", "rs")].concat() {
         found.extend(in_rust(&file));
+    }
+    for file in [files("ui/src", "svelte"), files("ui/src", "ts")].concat() {
+        let source = file.display().to_string();
+        let text = read(&file).replace('"', "`");
+        found.extend(text.lines().flat_map(|line| in_line(&source, line, false)));
     }
     for (path, command) in visible_commands(&TREE) {
         let help =
@@ -58,61 +65,8 @@ fn messages_help_and_manual_suggest_only_visible_commands() {
         found.extend(lines.flat_map(|line| in_line(&path, line, false)));
     }
 
-    let top_pages = ["README.md", "SECURITY.md", "ARCHITECTURE.md", "CONTRIBUTING.md"]
-        .map(|name| root().join(name));
-    let pages = files("docs", "md").into_iter().chain(files("installers", "md")).chain(top_pages);
-    // ADRs record past decisions, and the protocol notes quote signed strings that start with the
-    // same word.
-    let is_history = |page: &PathBuf| page.iter().any(|part| part == "adr" || part == "protocol");
-    for page in pages.filter(|page| !is_history(page)) {
-        found.extend(in_markdown(&page));
-    }
-
-    // An invited friend may still run 0.1.0.
-    found.retain(|suggestion| suggestion.text != "hearth join 'LINK'");
-    assert!(found.len() > 500, "only {} commands were found", found.len());
-    let visible = Vec::from_iter(visible_commands(&TREE).into_iter().map(|(path, _)| path));
-    assert_none_fails(&found, |path| {
-        let is_documented = DOCUMENTED_INTERNAL.contains(&path);
-        path.is_empty() || is_documented || visible.contains(&format!("hearth {path}"))
-    });
-}
-
-/// The app can be newer than the server where the user types a command, so it may only suggest
-/// commands that the first release had.
-#[test]
-fn app_suggests_only_commands_that_version_0_1_0_has() {
-    let mut found = in_catalog("ui/messages/en.json");
-    for file in files("ui/src", "svelte") {
-        let source = file.display().to_string();
-        found.extend(
-            read(&file).replace('"', "`").lines().flat_map(|line| in_line(&source, line, false)),
-        );
-    }
-
-    // The app also writes some texts of the node's catalog itself.
-    let catalog = in_catalog("ui/messages/en.node.json");
-    let key = Regex::new(r#"text!\(\s*"([^"]+)""#).unwrap();
-    for folder in ["src-tauri/src", "crates/features/remote/src", "crates/features/wallet/src"] {
-        for file in files(folder, "rs") {
-            found.extend(in_rust(&file));
-            for used in key.captures_iter(&read(&file)) {
-                let texts = catalog.iter().filter(|suggestion| suggestion.source == used[1]);
-                found.extend(
-                    texts.map(|it| Suggestion { source: it.source.clone(), text: it.text.clone() }),
-                );
-            }
-        }
-    }
-
-    // Version 0.1.0 had no command that sets a beacon node. A seat's command only has this step if
-    // the user asks for it, and an old version stops there, before it takes the seat.
-    found.retain(|it| {
-        !(it.source.contains("seat_command.rs") && it.text.starts_with("hearth config set beacon-"))
-    });
-    assert!(found.len() > 10, "only {} commands were found", found.len());
-    let earlier = include_str!("../tests/earlier-commands.txt");
-    assert_none_fails(&found, |path| path.is_empty() || earlier.contains(&format!("\n{path}:")));
+    assert!(found.len() > 300, "only {} commands were found", found.len());
+    assert_all_are_visible(&found);
 }
 
 #[test]
@@ -133,8 +87,14 @@ fn wrong_commands_are_noticed() {
     }
 }
 
-/// Asserts that every suggestion parses, and that `is_allowed` accepts its command path.
-fn assert_none_fails(found: &[Suggestion], is_allowed: impl Fn(&str) -> bool) {
+/// Asserts that every suggestion parses, and that the help or the manual lists its command.
+fn assert_all_are_visible(found: &[Suggestion]) {
+    let visible = Vec::from_iter(visible_commands(&TREE).into_iter().map(|(path, _)| path));
+    let is_allowed = |path: &str| {
+        let is_documented = DOCUMENTED_INTERNAL.contains(&path);
+        path.is_empty() || is_documented || visible.contains(&format!("hearth {path}"))
+    };
+
     let mut failures = Vec::new();
     for Suggestion { source, text } in found {
         match parse(text) {
@@ -248,9 +208,8 @@ fn in_rust(file: &Path) -> Vec<Suggestion> {
         LazyLock::new(|| Regex::new(r#"//.*|'\\?"'|b?"(?:[^"\\]|\\(?s:.))*""#).unwrap());
     static CONTINUATION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\\n\s*").unwrap());
 
-    let is_test = file
-        .iter()
-        .any(|part| part == "tests" || part == "tests.rs" || part == "suggested_commands.rs");
+    let test_names = ["tests", "tests.rs", "suggested_commands", "suggested_commands.rs"];
+    let is_test = file.iter().any(|part| test_names.iter().any(|name| part == *name));
     let code = read(file);
     if is_test || !code.contains("hearth ") {
         return Vec::new();
@@ -272,12 +231,6 @@ fn in_rust(file: &Path) -> Vec<Suggestion> {
         found.extend(text.lines().flat_map(|line| in_line(&source, line, false)));
     }
     found
-}
-
-fn in_markdown(page: &Path) -> Vec<Suggestion> {
-    let source = page.display().to_string();
-    let text = Regex::new(r" *\\\n\s*").unwrap().replace_all(&read(page), " ").into_owned();
-    text.lines().flat_map(|line| in_line(&source, line, true)).collect()
 }
 
 fn root() -> &'static Path {

@@ -9,7 +9,6 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use crate::failure;
 use crate::help::visible_commands;
-use crate::renamed::RENAMED;
 
 const EXIT_CODE: u8 = 2;
 const MAX_SUGGESTIONS: usize = 4;
@@ -164,12 +163,10 @@ fn suggestions(tree: &Command, parent: &str, typed: &str, similar: &[String]) ->
         Vec::from_iter(visible.iter().filter(|path| path.ends_with(&format!(" {typed}"))).cloned());
     found.sort_by_key(|path| (!path.starts_with(parent), path.matches(' ').count()));
 
-    // Otherwise, assume a typo. An old name is replaced with the current one.
+    // Otherwise, assume a typo.
     if found.is_empty() {
         for name in similar.iter().rev() {
             let path = format!("{parent} {name}");
-            let renamed = RENAMED.iter().find(|(old, _)| path.strip_prefix("hearth ") == Some(old));
-            let path = renamed.map_or(path, |(_, new)| format!("hearth {new}"));
             if visible.contains(&path) && !found.contains(&path) {
                 found.push(path);
             }
@@ -196,7 +193,7 @@ mod tests {
             ("hearth start", "hearth run"),
             ("hearth restore FILE", "hearth backup restore"),
             ("hearth stauts", "hearth status"),
-            ("hearth invit", "hearth cluster create"),
+            ("hearth duties", "hearth validator duties"),
             ("hearth validator exti", "hearth validator exit"),
             ("hearth alerts channels list", "hearth alerts channels"),
             ("hearth validator status", "hearth validator list"),

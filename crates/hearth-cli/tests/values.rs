@@ -97,7 +97,7 @@ fn every_command_rejects_addresses_that_would_lose_money() {
     for (address, reason) in
         [(typo.as_str(), "checksum"), (&zero, "lost"), ("maya.eth", "40 hex digits")]
     {
-        let (succeeds, _, printed) = dir.hearth(&["fee-recipient", address]);
+        let (succeeds, _, printed) = dir.hearth(&["validator", "fee-recipient", address]);
         assert!(!succeeds && printed.contains(reason), "{address}: {printed}");
     }
 }
@@ -144,8 +144,11 @@ fn text_may_begin_with_a_hyphen_but_is_no_option() {
     let dir = TestDir::new();
     std::fs::write(dir.path("token"), "123456:abcdef").unwrap();
     let add = |chat: &[&str]| {
-        dir.hearth(&[&["channels", "add", "telegram", "--secret-file", "token"][..], chat].concat())
-            .2
+        dir.hearth(
+            &[&["alerts", "channels", "add", "telegram", "--secret-file", "token"][..], chat]
+                .concat(),
+        )
+        .2
     };
     let no_node = add(&["--chat=-1001234567890"]);
     assert!(!no_node.contains("--help"), "{no_node}");

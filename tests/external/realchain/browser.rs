@@ -1,4 +1,4 @@
-//! The owner signs a transaction of `hearth stake` in a real browser, with a test wallet.
+//! The owner signs a transaction of `hearth validator` in a real browser, with a test wallet.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Command, Stdio};

@@ -107,10 +107,10 @@ async fn absence_is_refused_while_the_last_operator_syncs(life: &mut Life) {
     life.row("hearth clients install", told.starts_with("exit status: 0"), &told);
     await_wait(life, "the others see that its clients sync", IdleReason::Syncing, 2).await;
 
-    let told = life.ask(0, "away 30m");
+    let told = life.ask(0, "cluster away 30m");
     let is_refused = !told.starts_with("exit status: 0")
         && told.contains("waiting for the Ethereum clients to sync");
-    life.row("hearth away is refused meanwhile", is_refused, &told);
+    life.row("hearth cluster away is refused meanwhile", is_refused, &told);
     one_is(life, LAST_OPERATOR, "the checkpoint is confirmed", 2, is_confirmed).await;
 }
 

@@ -49,8 +49,8 @@ pub(crate) fn test_backups(life: &mut Life) {
     }
     // Without an invitation that has announced it, a node reports nothing unasked.
     for operator in 0..OPERATORS {
-        let told = life.ask(operator, "tell backup");
-        life.row("hearth tell backup", told.starts_with("exit status: 0"), &told);
+        let told = life.ask(operator, "config privacy backup");
+        life.row("hearth config privacy backup", told.starts_with("exit status: 0"), &told);
     }
 }
 
@@ -81,8 +81,8 @@ async fn deposit_to_first_attestation() {
         },
     )
     .await;
-    let found = life.ask(0, &format!("beacons http://127.0.0.1:{BEACON_PORT}"));
-    life.row("hearth beacons", found.contains("Prysm"), &found);
+    let found = life.ask(0, &format!("doctor beacons http://127.0.0.1:{BEACON_PORT}"));
+    life.row("hearth doctor beacons", found.contains("Prysm"), &found);
     test_backups(&mut life);
     life.expect("the rest is 31 ETH", 6 * SLOTS, async |life| {
         let step = step(life).await;
@@ -94,16 +94,18 @@ async fn deposit_to_first_attestation() {
         (told.matches("has a tested backup").count() == OPERATORS - 1, told)
     })
     .await;
-    let told =
-        life.ask(0, &format!("deposit start --yes --withdrawal-address 0x{}", "12".repeat(20)));
+    let told = life.ask(
+        0,
+        &format!("validator deposit file --yes --withdrawal-address 0x{}", "12".repeat(20)),
+    );
     life.row(
         "another pasted address gets no file",
         told.contains("you pasted") && !told.contains(".json"),
         &told,
     );
-    let told = life.ask(0, "deposit start --yes");
+    let told = life.ask(0, "validator deposit file --yes");
     life.row("the surplus of the file is named", told.contains("1 ETH more"), &told);
-    let told = life.ask(0, "stake deposit --yes");
+    let told = life.ask(0, "validator deposit send --yes");
     life.row(
         "the wallet gets nothing while the file is out",
         told.contains("Wait for the pending deposits"),

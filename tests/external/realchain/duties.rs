@@ -47,7 +47,7 @@ async fn duties_to_exit() {
     offer_blobs(&mut life, 1).await;
     life.until_slot(FEE_CHANGE + 4).await;
     (0..3).for_each(|operator| {
-        drop(life.ask(operator, &format!("fee-recipient {BURN_ADDRESS} --yes")))
+        drop(life.ask(operator, &format!("validator fee-recipient {BURN_ADDRESS} --yes")))
     });
     exits(&mut life).await;
 

@@ -26,14 +26,14 @@ fn key(name: &str) -> Vec<u8> {
 }
 
 impl Request {
-    /// Reads arguments of `hearth stake`.
+    /// Reads arguments of `hearth validator`.
     pub(crate) fn from_arguments(line: &str) -> Self {
         let amount = |ether: &str| {
             ((ether.parse::<f64>().expect("a number") * 1e9) as u64).to_be_bytes().to_vec()
         };
         let (contract, names, last) = match *line.split(' ').collect::<Vec<_>>() {
             ["compound", one] => (CONSOLIDATION_CONTRACT, vec![one], key(one)),
-            ["move", one, other] => (CONSOLIDATION_CONTRACT, vec![one, other], key(other)),
+            ["consolidate", one, other] => (CONSOLIDATION_CONTRACT, vec![one, other], key(other)),
             ["withdraw", one, ether] => (WITHDRAWAL_CONTRACT, vec![one], amount(ether)),
             ["force-exit", one] => (WITHDRAWAL_CONTRACT, vec![one], amount("0")),
             _ => panic!("{line} is no request"),
@@ -92,7 +92,7 @@ fn queue(name: &str) -> Value {
 pub(crate) async fn expect_ignored(life: &mut Life, requests: &[(String, &str)]) {
     for (line, words) in requests {
         let request = Request::from_arguments(line);
-        let told = life.ask(0, &format!("stake {line} --yes"));
+        let told = life.ask(0, &format!("validator {line} --yes"));
         let before = request.state();
         let is_simulated = request.is_accepted_in_simulation(life);
         let receipt = request.send();

@@ -148,7 +148,7 @@ async fn compare(life: &mut Life, operator: usize) {
     .await;
 }
 
-/// Kind, slot and validator of each miss that `hearth duties --misses` lists, and that blocks can
+/// Kind, slot and validator of each miss that `hearth validator duties --misses` lists, and that blocks can
 /// show.
 async fn listed_misses(
     life: &mut Life,

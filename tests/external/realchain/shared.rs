@@ -61,7 +61,7 @@ fn live(name: &str, ending: Ending) {
     deposit(&mut friends);
     let rewards = pay_out_rewards(&mut friends, &plan.safe, &plan.validator);
 
-    let exit_fees = exit(&mut friends, ending);
+    let exit_fees = exit(&mut friends, ending, &plan.validator);
     reaches(&mut friends, &plan.validator, "withdrawal_done");
     transact(Some(&plan.safe), ODD_WEI, &[]);
     let total = balance(&plan.safe);
@@ -100,15 +100,15 @@ fn live(name: &str, ending: Ending) {
 /// Sam invites, the others join, and all confirm the words.
 fn form(friends: &mut Friends) {
     let seat = |at: usize| {
-        format!("--wallet {} --name {} --address {}", wallet(at), NAMES[at], node_address(at))
+        format!("--wallet {} --nickname {} --address {}", wallet(at), NAMES[at], node_address(at))
     };
     let members =
         String::from_iter((0..OPERATORS).map(|member| format!(" --member {}=8", wallet(member))));
     for member in 0..OPERATORS {
-        friends.until("the node responds", |friends| friends.ask(member, "settings"));
+        friends.until("the node responds", |friends| friends.ask(member, "alerts channels"));
     }
-    let organizer =
-        friends.in_terminal(0, &format!("invite Friends --network devnet{members} {}", seat(0)));
+    let organizer = friends
+        .in_terminal(0, &format!("cluster create Friends --network devnet{members} {}", seat(0)));
     let links = friends.until("three invitations", |_| {
         let told = organizer.log();
         let links = Vec::from_iter(
@@ -118,7 +118,9 @@ fn form(friends: &mut Friends) {
     });
     let mut terminals = vec![organizer];
     for (member, link) in (1..OPERATORS).zip(links) {
-        terminals.push(friends.in_terminal(member, &format!("join {link} --yes {}", seat(member))));
+        terminals.push(
+            friends.in_terminal(member, &format!("cluster join {link} --yes {}", seat(member))),
+        );
         friends.until("the node has its port", |_| {
             TcpStream::connect(node_address(member)).map_err(|_| terminals[member].log())
         });
@@ -154,12 +156,12 @@ fn pay(friends: &mut Friends) {
 }
 
 fn deposit(friends: &mut Friends) {
-    decide(friends, "deposit", [1, 0, 2], 3);
+    decide(friends, "validator deposit send", [1, 0, 2], 3);
     friends.sees(0, "the first deposit", |view| {
         view.balance_wei == Some(Wei::from_eth(31)) && !view.settling
     });
     friends.is_refused(0, "payout", "once the whole stake is deposited and finalized");
-    decide(friends, "deposit", [3, 2, 1], 0);
+    decide(friends, "validator deposit send", [3, 2, 1], 0);
     friends.sees(0, "the whole stake", |view| view.step == SharedStep::Staking);
 }
 
@@ -183,10 +185,11 @@ fn pay_out_rewards(friends: &mut Friends, safe: &str, key: &str) -> u128 {
 }
 
 /// Returns the fee that each member has paid for it.
-fn exit(friends: &mut Friends, ending: Ending) -> [u128; OPERATORS] {
+fn exit(friends: &mut Friends, ending: Ending, key: &str) -> [u128; OPERATORS] {
     if let Ending::Restored = ending {
         restore(friends);
-        return [0, 0, decide_by_text(friends, "force-exit", [0, 1, 2]), 0];
+        let proposal = format!("validator force-exit {key}");
+        return [0, 0, decide_by_text(friends, &proposal, [0, 1, 2]), 0];
     }
     for member in 0..3 {
         friends.until("hearth exit", |friends| friends.ask(member, "exit all --yes"));

@@ -54,11 +54,11 @@ async fn reaches(life: &mut Life, title: &str, stages: &[RequestStage], words: &
 
 /// Signs in the browser, and waits until the beacon chain has accepted it. Returns the data.
 async fn sign(life: &mut Life, line: &str, title: &str) -> String {
-    let is_request = !line.starts_with("add") && !line.starts_with("deposit");
+    let is_request = !line.starts_with("top-up") && !line.starts_with("deposit");
     let is_simulated = !is_request || Request::from_arguments(line).is_accepted_in_simulation(life);
-    let (told, sent) = browser::sign(life, &format!("stake {line}"));
+    let (told, sent) = browser::sign(life, &format!("validator {line}"));
     life.row(
-        &format!("hearth stake {line} in a browser"),
+        &format!("hearth validator {line} in a browser"),
         told.starts_with("exit status: 0") && is_simulated,
         &told,
     );
@@ -67,9 +67,9 @@ async fn sign(life: &mut Life, line: &str, title: &str) -> String {
 }
 
 fn refuses(life: &mut Life, line: &str, words: &str) {
-    let told = life.ask(0, &format!("stake {line} --yes"));
+    let told = life.ask(0, &format!("validator {line} --yes"));
     life.row(
-        &format!("hearth stake {line} is refused"),
+        &format!("hearth validator {line} is refused"),
         told.starts_with("exit status: 1") && told.contains(words),
         &told,
     );
@@ -97,24 +97,24 @@ async fn first_epoch(life: &mut Life) {
     sign(life, &format!("compound {TARGET}"), "Switch").await;
     refuses(
         life,
-        &format!("add {TARGET} 3 --withdrawal-address 0x{}", "12".repeat(20)),
+        &format!("top-up {TARGET} 3 --withdrawal-address 0x{}", "12".repeat(20)),
         "you pasted",
     );
-    sign(life, &format!("add {TARGET} 3"), "Add 3 ETH").await;
+    sign(life, &format!("top-up {TARGET} 3"), "Add 3 ETH").await;
     deposit::test_backups(life);
     life.expect("the first deposit may start", 3 * SLOTS, async |life| {
         let told = life.ask(0, "deposit");
         (told.contains("Ready."), told)
     })
     .await;
-    sign(life, "deposit", "Deposit 1 ETH").await;
-    refuses(life, "deposit", "");
-    let told = life.ask(0, "deposit start --yes");
+    sign(life, "deposit send", "Deposit 1 ETH").await;
+    refuses(life, "deposit send", "");
+    let told = life.ask(0, "validator deposit file --yes");
     life.row("the launchpad gets no file either", told.starts_with("exit status: 1"), &told);
 }
 
 async fn with_safe(life: &mut Life, address: &str) {
-    let told = life.ask(0, &format!("stake address {address}"));
+    let told = life.ask(0, &format!("validator withdrawal-address {address}"));
     life.row(
         "the Safe is recognized, with its owner",
         told.contains("Safe") && told.contains(wallet::ACCOUNT),
@@ -123,11 +123,11 @@ async fn with_safe(life: &mut Life, address: &str) {
     wallet::transact(Some(address), 5 * 10_u128.pow(18), &[]);
     for (line, title) in [
         (format!("compound {FOREIGN_VALIDATOR}"), "Switch"),
-        (format!("add {FOREIGN_VALIDATOR} 1"), "Add 1 ETH"),
+        (format!("top-up {FOREIGN_VALIDATOR} 1"), "Add 1 ETH"),
     ] {
         let file = life.folder.path().join(format!("{}.json", &line[..3]));
-        let told = life.ask(0, &format!("stake {line} --yes --safe {}", file.display()));
-        life.row(&format!("hearth stake {line} for a Safe"), file.is_file(), &told);
+        let told = life.ask(0, &format!("validator {line} --yes --safe {}", file.display()));
+        life.row(&format!("hearth validator {line} for a Safe"), file.is_file(), &told);
         if file.is_file() {
             safe::execute(address, &file);
         }
@@ -142,17 +142,20 @@ async fn consolidation(life: &mut Life) {
         &[
             (format!("compound {TARGET}"), "already compound"),
             (format!("withdraw {FORCED_OUT} 1"), "This isn't a compounding validator"),
-            (format!("move {SOLO_VALIDATOR} {FORCED_OUT}"), "target isn't a compounding validator"),
             (
-                format!("move {SOLO_VALIDATOR} {unknown}"),
+                format!("consolidate {SOLO_VALIDATOR} {FORCED_OUT}"),
+                "target isn't a compounding validator",
+            ),
+            (
+                format!("consolidate {SOLO_VALIDATOR} {unknown}"),
                 "target validator isn't on the beacon chain",
             ),
         ],
     )
     .await;
     life.until_slot(2 * SLOTS + 2).await;
-    refuses(life, &format!("move {FOREIGN_VALIDATOR} {TARGET}"), "would give it away");
-    sign(life, &format!("move {SOLO_VALIDATOR} {TARGET}"), "Move").await;
+    refuses(life, &format!("consolidate {FOREIGN_VALIDATOR} {TARGET}"), "would give it away");
+    sign(life, &format!("consolidate {SOLO_VALIDATOR} {TARGET}"), "Move").await;
     let before = followed(life, "Move").await;
     life.nodes[0].terminate();
     assert!(life.nodes[0].wait(), "{}", life.nodes[0].log());
@@ -169,7 +172,7 @@ async fn consolidation(life: &mut Life) {
     )
     .await;
 
-    life.ask(0, &format!("stake force-exit {FOREIGN_VALIDATOR} --yes"));
+    life.ask(0, &format!("validator force-exit {FOREIGN_VALIDATOR} --yes"));
     refuses(life, &format!("force-exit {FOREIGN_VALIDATOR}"), "An earlier transaction");
     Request::from_arguments(&format!("force-exit {FOREIGN_VALIDATOR}")).send();
 }
@@ -178,7 +181,7 @@ async fn withdrawal(life: &mut Life) {
     reaches(life, "Add 3 ETH", &[RequestStage::Done], "", 4).await;
     refuses(life, &format!("withdraw {TARGET} 0"), "above 0");
     // The wallet keeps this exit until the withdrawal waits.
-    life.ask(0, &format!("stake force-exit {TARGET} --yes"));
+    life.ask(0, &format!("validator force-exit {TARGET} --yes"));
     let data = sign(life, &format!("withdraw {TARGET} 1.5"), "Withdraw 1.5 ETH").await;
     life.row(
         "its data are the key and the amount",
@@ -193,8 +196,8 @@ async fn withdrawal(life: &mut Life) {
         (told.contains("The remaining deposit is 31 ETH") && told.contains("Ready."), told)
     })
     .await;
-    sign(life, "deposit", "Deposit 31 ETH").await;
-    refuses(life, "deposit", "");
+    sign(life, "deposit send", "Deposit 31 ETH").await;
+    refuses(life, "deposit send", "");
 }
 
 async fn theft(life: &mut Life) {
@@ -218,7 +221,7 @@ async fn theft(life: &mut Life) {
     let alert = request_alert(life, 0).await;
     life.row("they raise no alert at their author", alert.is_none(), &alert);
 
-    Request::from_arguments(&format!("move {STOLEN_VALIDATOR} {FOREIGN_VALIDATOR}")).send();
+    Request::from_arguments(&format!("consolidate {STOLEN_VALIDATOR} {FOREIGN_VALIDATOR}")).send();
     life.expect(
         "a move to another owner is critical",
         life.chain.slot() + 2 * SLOTS,

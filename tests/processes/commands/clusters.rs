@@ -125,7 +125,7 @@ fn created_cluster_can_be_imported_exported_and_combined() {
     work.cluster("--cluster-dir other --num-validators 2 --name friends");
     assert!(words("c/node1") == words("c/node2") && words("c/node1") != words("other/node1"));
 
-    let imported = work.succeeds("import charon c/node1 --data-dir hearth");
+    let imported = work.succeeds("charon import c/node1 --data-dir hearth");
     assert!(
         imported.contains("operator 2 of 4 in the cluster \"friends\", with 2 validators"),
         "{imported}"
@@ -133,13 +133,13 @@ fn created_cluster_can_be_imported_exported_and_combined() {
     assert!(listing(&work.path("hearth"), 3).iter().all(|name| !name.ends_with(".txt")));
     assert_eq!(work.succeeds("cluster show"), page);
     work.refuses(
-        "import charon c/node1 --data-dir hearth",
+        "charon import c/node1 --data-dir hearth",
         "so nothing was changed. Choose another folder",
     );
-    work.refuses("import charon hearth --data-dir again", "is already a Hearth folder");
-    work.refuses("export charon back --data-dir hearth", "add --yes");
+    work.refuses("charon import hearth --data-dir again", "is already a Hearth folder");
+    work.refuses("charon export back --data-dir hearth", "add --yes");
     assert!(!work.path("back").exists());
-    work.succeeds("export charon back --data-dir hearth --yes");
+    work.succeeds("charon export back --data-dir hearth --yes");
     assert_eq!(listing(&work.path("back"), 3), listing(&work.path("c/node1"), 3));
     assert_eq!(
         work.succeeds("stop-reason --data-dir hearth"),
@@ -216,7 +216,7 @@ fn created_cluster_can_be_imported_exported_and_combined() {
         "slashing-protection-history export",
     );
     let split = work.splits(&command);
-    work.succeeds("import charon d/node6 --data-dir split");
+    work.succeeds("charon import d/node6 --data-dir split");
     let history: Value =
         serde_json::from_str(&work.succeeds("slashing show --json --data-dir split")).unwrap();
     assert_eq!(history["validators"][0]["pubkey"], validator.to_string());
@@ -237,7 +237,7 @@ fn commands_find_the_only_cluster_of_the_app() {
     let work = WorkingFolder::new();
     work.cluster("--cluster-dir c --name friends");
     fs::create_dir_all(work.path("home/clusters")).unwrap();
-    work.succeeds("import charon c/node1 --data-dir home/clusters/5d0f8a1c");
+    work.succeeds("charon import c/node1 --data-dir home/clusters/5d0f8a1c");
     assert_eq!(work.succeeds("enr --data-dir home"), work.succeeds("enr --data-dir c/node1"));
     assert!(work.succeeds("cluster show home").contains("Cluster \"friends\""));
     assert!(work.succeeds("cluster verify home").contains("operator 2 of 4"));
@@ -247,11 +247,11 @@ fn commands_find_the_only_cluster_of_the_app() {
     work.succeeds(&format!("{test} --passphrase-file words"));
     let notes = fs::read_to_string(work.path("home/clusters/5d0f8a1c/backup-notes.json")).unwrap();
     assert!(!notes.contains("null"), "made and tested: {notes}");
-    work.succeeds("export charon back --data-dir home --yes");
+    work.succeeds("charon export back --data-dir home --yes");
     assert_eq!(work.succeeds("stop-reason --data-dir home"), "export\n");
 
     work.cluster("--cluster-dir d --name office");
-    work.succeeds("import charon d/node1 --data-dir home/clusters/77aa00bb");
+    work.succeeds("charon import d/node1 --data-dir home/clusters/77aa00bb");
     for (command, repeated) in [
         ("enr --data-dir home --verbose", "enr --verbose --data-dir home/clusters/77aa00bb"),
         (
@@ -375,7 +375,7 @@ fn folders_of_another_tool_are_verified_imported_and_combined() {
             );
         }
         if absent == 0 {
-            work.succeeds("import charon c/node1 --data-dir hearth");
+            work.succeeds("charon import c/node1 --data-dir hearth");
         }
     }
 }

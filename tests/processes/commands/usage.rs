@@ -42,8 +42,8 @@ fn wrong_input_is_refused_with_a_reason_and_creates_no_file() {
         ("cluster show .", "can't read ./cluster-lock.json"),
         ("combine --cluster-dir nowhere", "cannot read nowhere"),
         ("combine --cluster-dir .", "contains no operator folder"),
-        ("import charon nowhere", "cannot read nowhere/charon-enr-private-key"),
-        ("export charon back --yes", "the folder hearth doesn't exist"),
+        ("charon import nowhere", "cannot read nowhere/charon-enr-private-key"),
+        ("charon export back --yes", "the folder hearth doesn't exist"),
         ("run --data-dir nowhere", "the folder nowhere doesn't exist"),
         ("create dkg --operator-enrs enr:xx --network hoodi", "is required. Give one address"),
     ] {
@@ -88,7 +88,12 @@ fn documented_commands_have_valid_options() {
 fn output_on_a_full_disk_is_a_failure_and_a_closed_pipe_is_none() {
     let rules = |output: Stdio| {
         let mut command = std::process::Command::new(hearth());
-        command.args(["metrics", "rules"]).stdin(Stdio::null()).stdout(output).output().unwrap()
+        command
+            .args(["alerts", "metrics", "rules"])
+            .stdin(Stdio::null())
+            .stdout(output)
+            .output()
+            .unwrap()
     };
     let full = rules(fs::File::options().write(true).open("/dev/full").unwrap().into());
     let text = output_text(&full);

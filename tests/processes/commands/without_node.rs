@@ -61,10 +61,10 @@ fn log_and_report_of_a_stopped_node_come_from_its_folder() {
 
     assert!(work.succeeds("logs --level warn lost").contains("connection lost peer=2"));
     assert!(!work.succeeds("logs --level error").contains("lost"));
-    work.succeeds("diagnostics report.zip");
+    work.succeeds("doctor report report.zip");
     assert!(fs::read(work.path("report.zip")).unwrap().starts_with(b"PK"));
-    work.refuses("diagnostics report.zip", "already exists and was not changed");
-    let report = work.succeeds("diagnostics --preview --json");
+    work.refuses("doctor report report.zip", "already exists and was not changed");
+    let report = work.succeeds("doctor report --preview --json");
     assert!(report.contains("connection lost peer=2 address=ip-1:3610"), "{report}");
     assert!(report.contains("http://…@host-1:5052") && report.contains("Maya"), "{report}");
     for secret in ["hunter2", "nas.example", "203.0.113.7"] {
@@ -76,8 +76,8 @@ fn log_and_report_of_a_stopped_node_come_from_its_folder() {
 fn monitoring_files_and_handbook_need_no_node() {
     let work = WorkingFolder::new();
     for (command, part) in [
-        ("metrics rules", "alert: HearthNotSigning"),
-        ("metrics dashboard", "\"schemaVersion\""),
+        ("alerts metrics rules", "alert: HearthNotSigning"),
+        ("alerts metrics dashboard", "\"schemaVersion\""),
         ("alerts handbook", "hearth alerts fix not_signing"),
     ] {
         assert!(work.succeeds(command).contains(part), "hearth {command}");

@@ -245,7 +245,15 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     ]);
     let (mut node, mut window) = staker.start(1, &command).await;
 
-    let lido = run(&["stake", "address", LIDO[1].vault, "--network", "hoodi", "--data-dir", &home]);
+    let lido = run(&[
+        "validator",
+        "withdrawal-address",
+        LIDO[1].vault,
+        "--network",
+        "hoodi",
+        "--data-dir",
+        &home,
+    ]);
     assert!(
         output_text(&lido).contains("Lido requires you to use block builders"),
         "{}",
@@ -264,7 +272,7 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     node.kill();
     let (_node, mut window) = staker.start(1, &command).await;
     assert_eq!([reaches(&mut window, id, RequestStage::Sent).await], before[..]);
-    let again = run(&["stake", "withdraw", "0", "1.5", "--yes", "--json", "--data-dir", &home]);
+    let again = run(&["validator", "withdraw", "0", "1.5", "--yes", "--json", "--data-dir", &home]);
     let text = output_text(&again);
     assert!(!again.status.success() && !text.contains("59682f00"), "{text}");
     assert_refused(
@@ -602,8 +610,8 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
     let verdict = known_verdict(&mut window, folder).await;
     assert!(matches!(verdict, DepositVerdict::Pay { .. }), "{verdict:?}");
 
-    let by_file = "deposit start --keyshares keyshares.json";
-    let by_values = "stake deposit --keyshares keyshares.json";
+    let by_file = "validator deposit file --keyshares keyshares.json";
+    let by_values = "validator deposit send --keyshares keyshares.json";
     let by_page = &format!("{by_values} --browser");
     let other = &format!("0x{}00dead\nyes\n", "11".repeat(17));
     let right = &format!("{BURN_ADDRESS}\nyes\n");
@@ -613,7 +621,7 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
         (by_values, other, "you pasted"),
         (by_values, right, "32000000000000000000 wei"),
         (by_file, "", "Wait for the pending deposits"),
-        ("stake cancel 1", "yes\n", "no longer tracking"),
+        ("validator cancel-transaction 1", "yes\n", "no longer tracking"),
         (by_file, right, "deposit_data.json"),
     ];
     for (words, typed, expected) in steps {

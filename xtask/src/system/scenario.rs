@@ -115,7 +115,7 @@ fn stop(debian: &Debian) -> Result<()> {
 }
 
 fn late_home(debian: &Debian) -> Result<()> {
-    debian.user("hearth export charon exported --yes --data-dir $DATA")?;
+    debian.user("hearth charon export exported --yes --data-dir $DATA")?;
     debian.root("mv /home/staker /home/late")?;
     debian.reboot()?;
     debian.wait_until("test $(systemctl show -P NRestarts hearth@staker) -gt 0")?;
@@ -217,7 +217,7 @@ fn import_cluster(debian: &Debian) -> Result<()> {
            hearth create cluster --cluster-dir cluster --name family --network hoodi --insecure-keys \
              --withdrawal-addresses $address --fee-recipient-addresses $address
            mkdir -p ~/.local/share
-           hearth import charon cluster/node0 --data-dir $DATA
+           hearth charon import cluster/node0 --data-dir $DATA
            printf 'beacon-nodes = ["http://127.0.0.1:1"]\ntime-servers = []\n' >$DATA/settings.toml"#,
     )?;
     Ok(())
@@ -272,7 +272,7 @@ fn expect_no_node(debian: &Debian) -> Result<()> {
 
 fn expect_reboot_check(debian: &Debian, starts: &str, grade: &str) -> Result<()> {
     // The node repeats a measurement of the last seconds.
-    let checks = "sudo -u staker hearth checks --json --data-dir /home/staker/.local/share/hearth";
+    let checks = "sudo -u staker hearth doctor --json --data-dir /home/staker/.local/share/hearth";
     debian.wait_until(&format!("{checks} | grep '\"starts\": \"{starts}\"'"))?;
 
     // The check of the beacon node fails in any case.

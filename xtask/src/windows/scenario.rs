@@ -166,7 +166,7 @@ impl<'a> Scenario<'a> {
             fs::write(&file, format!("\u{feff}{}\r\n", text.trim_end().replace('\n', "\r\n")))?;
         }
         self.succeeds(&["cluster", "verify", &node])?;
-        self.succeeds(&["import", "charon", &node, "--data-dir", &self.path("node")])?;
+        self.succeeds(&["charon", "import", &node, "--data-dir", &self.path("node")])?;
         Ok(())
     }
 

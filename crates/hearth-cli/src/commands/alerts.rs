@@ -3,9 +3,9 @@
 //! An alert is a problem that the operator should know about. The submodules show how to fix one,
 //! set up notifications, and print files for external monitoring.
 
-pub(crate) mod channels;
+mod channels;
 mod fix;
-pub(crate) mod metrics;
+mod metrics;
 
 use std::process::ExitCode;
 

@@ -58,10 +58,7 @@ pub(crate) enum Command {
     ///
     /// New backups are tested automatically. Use this to test a copy, or to check that you still
     /// know the passphrase.
-    #[command(
-        alias = "practise",
-        after_help = "Example:\n  hearth backup test /media/usb/maya.hearthbackup"
-    )]
+    #[command(after_help = "Example:\n  hearth backup test /media/usb/maya.hearthbackup")]
     Test(TestArguments),
     /// Restore a backup into a new data directory.
     ///

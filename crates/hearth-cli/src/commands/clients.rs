@@ -83,13 +83,7 @@ enum Command {
         /// Show only this client's log.
         layer: Option<Layer>,
         /// Number of lines to show per client.
-        #[arg(
-            long = "limit",
-            alias = "lines",
-            short = 'n',
-            default_value_t = 40,
-            value_name = "NUMBER"
-        )]
+        #[arg(long = "limit", short = 'n', default_value_t = 40, value_name = "NUMBER")]
         lines: u16,
     },
     /// Check for new versions, and approve them. Your node installs them as a rolling update with

@@ -4,23 +4,23 @@
 //! operators, and runs on SSV Network.
 
 pub(super) mod away;
-pub(super) mod cancel;
+mod cancel;
 mod charon_seat;
-pub(super) mod charter;
+mod charter;
 pub(super) mod committee;
-pub(super) mod diversity;
-pub(super) mod drill;
+mod diversity;
+mod drill;
 mod files;
 pub(super) mod key_change;
 mod live_drill;
-pub(super) mod lobby;
+mod lobby;
 pub(super) mod moved_keys;
 mod old_client;
 mod operators;
-pub(super) mod plan;
+mod plan;
 pub(super) mod relay;
 mod reopen;
-pub(super) mod report;
+mod report;
 mod resume;
 mod setup;
 mod split;

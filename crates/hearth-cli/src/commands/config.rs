@@ -2,10 +2,10 @@
 
 mod change;
 mod clusters;
-pub(super) mod privacy;
+mod privacy;
 mod probe;
-pub(super) mod settings;
 mod show;
+pub(super) mod skip;
 mod store;
 mod text;
 
@@ -78,7 +78,7 @@ enum Command {
     #[command(
         after_help = "Examples:\n  hearth config skip phone\n  hearth config skip phone --undo"
     )]
-    Skip(settings::SkipArguments),
+    Skip(skip::Arguments),
 }
 
 /// Selects the node's file.
@@ -117,6 +117,6 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             run_node_command(async { change::unset(open(&unset.file).await?, unset, json).await })
         }
         Some(Command::Privacy(arguments)) => privacy::run(arguments),
-        Some(Command::Skip(arguments)) => settings::skip(arguments),
+        Some(Command::Skip(arguments)) => skip::run(arguments),
     }
 }

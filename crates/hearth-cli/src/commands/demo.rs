@@ -37,7 +37,7 @@ pub(crate) struct Arguments {
     /// The practice run simulates the other operators, the chain and your wallet, and shows each
     /// command to paste into a second terminal. It never touches your real node, and it deletes its
     /// files when it ends.
-    #[arg(long, alias = "rehearse", conflicts_with_all = [
+    #[arg(long, conflicts_with_all = [
         "slots", "json", "operators", "clients", "validators", "dkg", "ssv", "slot_ms", "slots_per_epoch", "kill",
         "chaos", "tell", "flood", "ask", "stolen", "all_duties", "program", "keep", "fork",
         "full_blocks",
@@ -336,15 +336,6 @@ mod tests {
     use clap::{Command, FromArgMatches};
 
     use super::*;
-
-    #[test]
-    fn practice_run_keeps_its_old_flag() {
-        for flag in ["--practice", "--rehearse"] {
-            let matches =
-                Arguments::augment_args(Command::new("demo")).get_matches_from(["demo", flag]);
-            assert!(Arguments::from_arg_matches(&matches).unwrap().practice, "{flag}");
-        }
-    }
 
     #[test]
     fn fork_defaults_to_gloas_unless_an_operator_runs_another_binary() {

@@ -1,8 +1,8 @@
 //! `hearth doctor`: finds problems with a node's setup.
 
-pub(super) mod beacons;
-pub(super) mod checks;
-pub(super) mod diagnostics;
+mod beacons;
+mod checks;
+mod diagnostics;
 pub(super) mod reach;
 
 use std::process::ExitCode;

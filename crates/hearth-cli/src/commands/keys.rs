@@ -20,7 +20,6 @@ use hearth_api::keys::{
 use hearth_api::view::NodeState;
 use hearth_types::ClusterId;
 
-use crate::commands::cluster::cancel::cancel_change;
 use crate::commands::cluster::key_change::{self, Change};
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, run_node_command};
@@ -85,53 +84,9 @@ enum Command {
     )]
     Combine {
         #[command(flatten)]
-        arguments: combine::Arguments,
+        arguments: Box<combine::Arguments>,
         #[command(flatten)]
         inherited: InheritedOptions,
-    },
-    /// Replace an operator with a new one.
-    #[command(hide = true)]
-    Replace {
-        /// Number of the operator who leaves.
-        operator: u8,
-        #[command(flatten)]
-        options: key_change::Options,
-    },
-    /// Remove operators from your cluster.
-    #[command(hide = true)]
-    Remove {
-        /// Numbers of the operators who leave.
-        #[arg(required = true)]
-        operators: Vec<u8>,
-        #[command(flatten)]
-        options: key_change::Options,
-    },
-    /// Add an operator to your cluster.
-    #[command(hide = true)]
-    Add {
-        #[command(flatten)]
-        options: key_change::Options,
-    },
-    /// Accept an invitation to change a cluster.
-    #[command(hide = true)]
-    Accept {
-        /// The link, in quotes.
-        link: String,
-        #[command(flatten)]
-        options: key_change::Options,
-    },
-    /// Continue with a change that you've planned or accepted.
-    #[command(hide = true)]
-    Continue {
-        #[command(flatten)]
-        options: key_change::Options,
-    },
-    /// Cancel a change before its key ceremony ends.
-    #[command(hide = true)]
-    Cancel {
-        /// Don't ask for confirmation.
-        #[arg(long)]
-        yes: bool,
     },
 }
 
@@ -153,20 +108,11 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         return with_node(arguments, async |node, cluster| show(node, cluster, json).await);
     };
 
-    // `leaving` lists the operators to remove, and `joins` adds a seat for a new one.
-    let plan_change = |leaving: &[u8], joins, options| {
-        with_node(arguments, async |node, cluster| {
-            key_change::run(
-                node,
-                Change::Plan { cluster, leaving: leaving.to_vec(), joins },
-                options,
-                json,
-            )
-            .await
-        })
-    };
     match command {
-        Command::Renew { options } => plan_change(&[], false, options),
+        Command::Renew { options } => with_node(arguments, async |node, cluster| {
+            let same_operators = Change::Plan { cluster, leaving: Vec::new(), joins: false };
+            key_change::run(node, same_operators, options, json).await
+        }),
         Command::DestroyOld { yes } => {
             with_node(arguments, async |node, cluster| destroy_old(node, cluster, *yes, json).await)
         }
@@ -187,18 +133,6 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             );
             ensure!(!inherited.json, "This command has no JSON output. Leave out --json.");
             combine::run(arguments)
-        }
-        Command::Replace { operator, options } => plan_change(&[*operator], true, options),
-        Command::Remove { operators, options } => plan_change(operators, false, options),
-        Command::Add { options } => plan_change(&[], true, options),
-        Command::Accept { link, options } => with_node(arguments, async |node, _| {
-            key_change::run(node, Change::Accept(link.clone()), options, json).await
-        }),
-        Command::Continue { options: _ } => {
-            with_node(arguments, async |node, _| key_change::follow_current(node, json).await)
-        }
-        Command::Cancel { yes } => {
-            with_node(arguments, async |node, _| cancel_change(node, *yes, json).await)
         }
     }
 }

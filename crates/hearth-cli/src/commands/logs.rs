@@ -40,7 +40,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "SLOT")]
     slot: Option<u64>,
     /// Number of lines to show, at most 1000.
-    #[arg(long = "limit", alias = "lines", short = 'n', default_value_t = DEFAULT_LINES, value_name = "NUMBER")]
+    #[arg(long = "limit", short = 'n', default_value_t = DEFAULT_LINES, value_name = "NUMBER")]
     lines: u32,
     /// Keep printing new lines as they arrive. With --json, each line is a JSON object.
     #[arg(long, short = 'f')]

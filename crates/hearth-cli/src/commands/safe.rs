@@ -32,9 +32,11 @@ use crate::output::print_json;
 use crate::prompt::ask_to_confirm;
 
 /// The node and the cluster that the options select.
-struct Target<'a> {
-    node: &'a NodeArguments,
-    cluster: Option<ClusterId>,
+pub(super) struct Target<'a> {
+    pub(super) node: &'a NodeArguments,
+    /// With `None`, the node picks its only shared stake. That includes one whose cluster this
+    /// operator has left, because a member who leaves keeps their share.
+    pub(super) cluster: Option<ClusterId>,
 }
 
 impl Target<'_> {
@@ -44,7 +46,7 @@ impl Target<'_> {
         let cluster =
             self.cluster.map(|id| format!(" --cluster {:.10}", id.to_string())).unwrap_or_default();
         let command = match rest.split_once(' ') {
-            // `hearth safe deposit` is a hidden alias, so suggest the current name.
+            // The deposit is the only step whose command isn't under `hearth safe`.
             Some(("deposit", options)) => format!("hearth validator deposit send {options}"),
             _ => format!("hearth safe {rest}"),
         };
@@ -104,27 +106,20 @@ pub(crate) fn run(Arguments { command, node, which }: &Arguments) -> anyhow::Res
 
 /// Proposes the next deposit to the members of a shared stake.
 pub(super) async fn propose_deposit(
-    node: &NodeArguments,
-    cluster: ClusterId,
+    target: Target<'_>,
     signing: Signing,
     confirm_checked: bool,
     overrides: SharedOverrides,
 ) -> anyhow::Result<ExitCode> {
     let command =
         WalletCommand::Deposit { checked: Checked { confirm_checked }, signing, overrides };
-    signing::run(&command, &mut node.connect().await?, &Target { node, cluster: Some(cluster) })
-        .await
+    signing::run(&command, &mut target.node.connect().await?, &target).await
 }
 
 /// Proposes a forced exit to the members of a shared stake.
-pub(super) async fn propose_exit(
-    node: &NodeArguments,
-    cluster: ClusterId,
-    signing: Signing,
-) -> anyhow::Result<ExitCode> {
+pub(super) async fn propose_exit(target: Target<'_>, signing: Signing) -> anyhow::Result<ExitCode> {
     let command = WalletCommand::ForceExit(signing);
-    signing::run(&command, &mut node.connect().await?, &Target { node, cluster: Some(cluster) })
-        .await
+    signing::run(&command, &mut target.node.connect().await?, &target).await
 }
 
 /// Runs a subcommand that doesn't need a wallet.

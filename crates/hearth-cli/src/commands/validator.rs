@@ -2,18 +2,18 @@
 //! own cluster or SSV operators run it.
 
 pub(super) mod deposit;
-pub(super) mod duties;
+mod duties;
 pub(super) mod exit;
-pub(super) mod exit_by_file;
-pub(super) mod fee_recipient;
+mod exit_by_file;
+mod fee_recipient;
 mod force_exit;
-pub(super) mod list;
+mod list;
 mod lookup;
-pub(super) mod performance;
-pub(super) mod resume;
+mod performance;
+mod resume;
 pub(super) mod stake;
 mod voluntary_exit;
-pub(super) mod watch;
+mod watch;
 
 use std::process::ExitCode;
 
@@ -149,13 +149,15 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Show(WithNode { own, node }) => stake::show(Some(&own.validator), &node),
         Command::Duties(arguments) => duties::run(&arguments),
         Command::Performance(arguments) => performance::run(&arguments),
-        Command::Deposit(arguments) => deposit::run(arguments, deposit::Scope::ClusterOrPlan),
+        Command::Deposit(arguments) => deposit::run(arguments),
         Command::Exit(arguments) => voluntary_exit::run(*arguments),
         Command::FeeRecipient(arguments) => fee_recipient::run(&arguments),
-        Command::TopUp(WithNode { own, node }) => stake::perform(&Stake::Add(own), &node),
+        Command::TopUp(WithNode { own, node }) => stake::perform(&Stake::TopUp(own), &node),
         Command::Compound(WithNode { own, node }) => stake::perform(&Stake::Compound(own), &node),
         Command::Withdraw(WithNode { own, node }) => stake::perform(&Stake::Withdraw(own), &node),
-        Command::Consolidate(WithNode { own, node }) => stake::perform(&Stake::Move(own), &node),
+        Command::Consolidate(WithNode { own, node }) => {
+            stake::perform(&Stake::Consolidate(own), &node)
+        }
         Command::Transactions(node) => stake::show(None, &node),
         Command::CancelTransaction(WithNode { own, node }) => {
             stake::perform(&Stake::Cancel(own), &node)

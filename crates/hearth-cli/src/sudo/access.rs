@@ -4,11 +4,10 @@
 use clap::ArgMatches;
 
 /// Commands that need no node, or that Hearth itself starts, with all their subcommands.
-const UNRELATED: [&str; 17] = [
+const UNRELATED: [&str; 16] = [
     "version",
     "completions",
     "man-pages",
-    "metrics",
     "relay",
     "cluster relay",
     "cluster show",
@@ -25,9 +24,9 @@ const UNRELATED: [&str; 17] = [
 ];
 
 /// Commands that only read files or talk to the running node, with all their subcommands.
-const READING_GROUPS: [&str; 3] = ["alerts", "channels", "config get"];
+const READING_GROUPS: [&str; 2] = ["alerts", "config get"];
 /// More commands that only read. Their subcommands aren't included unless they're listed too.
-const READING: [&str; 26] = [
+const READING: [&str; 18] = [
     "status",
     "logs",
     "stop",
@@ -45,26 +44,12 @@ const READING: [&str; 26] = [
     "validator list",
     "validator duties",
     "validator performance",
-    "checks",
-    "beacons",
-    "reach",
-    "away",
-    "diversity",
     "enr",
-    "validators",
-    "duties",
-    "performance",
 ];
 
 /// Commands that create a node in the default directory, and never use the service's.
-const CREATING: [&str; 6] = [
-    "charon import",
-    "charon create enr",
-    "charon create dkg",
-    "import charon",
-    "create enr",
-    "create dkg",
-];
+const CREATING: [&str; 5] =
+    ["charon import", "charon create enr", "charon create dkg", "create enr", "create dkg"];
 
 /// What a command does to a node's files.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

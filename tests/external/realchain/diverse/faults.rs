@@ -29,7 +29,7 @@ impl ValidatorClient {
         assert!(life.nodes[OPERATOR].wait(), "the node stops cleanly");
         let export = life.folder.path().join("shares").display().to_string();
         let told =
-            life.ask(OPERATOR, &format!("export charon {export} --yes {}", network_options()));
+            life.ask(OPERATOR, &format!("charon export {export} --yes {}", network_options()));
         assert!(told.starts_with("exit status: 0"), "{told}");
         life.restart_adding(OPERATOR, &["--validator-api-address", VALIDATOR_API]);
 

@@ -24,7 +24,7 @@ pub(super) fn restore_the_full_keys(life: &mut Life) {
     let network = network_options();
     for operator in 1..OPERATORS {
         let told =
-            life.ask(operator, &format!("export charon {exports}/{operator} --yes {network}"));
+            life.ask(operator, &format!("charon export {exports}/{operator} --yes {network}"));
         assert!(told.starts_with("exit status: 0"), "{told}");
     }
     let line = format!("combine --cluster-dir {exports} --output-dir {keys} {network}");

@@ -142,7 +142,7 @@ impl Friends {
 
     /// Runs a command of `hearth safe` as soon as the node allows it.
     pub(super) fn safe(&mut self, member: usize, line: &str) -> Value {
-        self.until(&title(member, line), |friends| friends.ask(member, &format!("safe {line}")))
+        self.until(&title(member, line), |friends| friends.ask(member, &whole_command(line)))
     }
 
     pub(super) fn sees(
@@ -155,9 +155,9 @@ impl Friends {
         let view = self.until(&what, |friends| {
             let view: SharedStakeView =
                 serde_json::from_value(friends.ask(member, "safe")?).expect("a view");
-            if is_so(&view) { Ok(view) } else { Err(view.summary) }
+            if is_so(&view) { Ok(view) } else { Err(view.summary()) }
         });
-        self.life.row(&what, view.obstacle.is_none(), &(&view.summary, &view.obstacle));
+        self.life.row(&what, view.obstacle.is_none(), &(&view.summary(), &view.obstacle));
         view
     }
 
@@ -199,6 +199,13 @@ impl Friends {
     }
 }
 
+/// Puts `safe` in front of a subcommand. Deposits and exits are under `hearth validator` instead.
+fn whole_command(line: &str) -> String {
+    if line.starts_with("validator ") { line.to_owned() } else { format!("safe {line}") }
+}
+
 fn title(member: usize, line: &str) -> String {
-    format!("{}: hearth safe {}", NAMES[member], line.split(' ').next().unwrap_or(line))
+    let command = whole_command(line);
+    let name = Vec::from_iter(command.split(' ').take(2)).join(" ");
+    format!("{}: hearth {name}", NAMES[member])
 }

@@ -79,11 +79,7 @@ fn nothing_to_cancel(lobby: Option<&Forming>) -> anyhow::Error {
 
 /// Leaves the lobby, or stops its key ceremony if one is running. Only stopping a ceremony needs
 /// the user's confirmation.
-pub(super) async fn leave_lobby(
-    node: &mut Client,
-    yes: bool,
-    json: bool,
-) -> anyhow::Result<ExitCode> {
+async fn leave_lobby(node: &mut Client, yes: bool, json: bool) -> anyhow::Result<ExitCode> {
     let Some(forming) = setup::lobby(node).await? else {
         return Err(nothing_to_cancel(None));
     };
@@ -107,11 +103,7 @@ pub(super) async fn leave_lobby(
 }
 
 /// Cancels a change to an existing cluster. That's only possible until its key ceremony ends.
-pub(crate) async fn cancel_change(
-    node: &mut Client,
-    yes: bool,
-    json: bool,
-) -> anyhow::Result<ExitCode> {
+async fn cancel_change(node: &mut Client, yes: bool, json: bool) -> anyhow::Result<ExitCode> {
     if !yes && !ask_to_confirm("Cancel the change? Type yes to continue:", "yes") {
         output::stderr_line("Nothing has changed.");
         return Ok(ExitCode::FAILURE);

@@ -25,7 +25,7 @@ use crate::output::print_json;
 pub(crate) struct CharonArguments {
     /// Print a message, with the commands to run, for an operator who will fill this seat with
     /// Charon.
-    #[arg(long, value_name = "SEAT", conflicts_with_all = ["cluster", "cancel", "split_keys_dir"])]
+    #[arg(long, value_name = "SEAT", conflicts_with_all = ["cluster", "split_keys_dir"])]
     pub(crate) charon: Option<u8>,
     /// Assign the seat to the node record (ENR) from their reply.
     #[arg(long, value_name = "ENR", requires_all = ["charon", "operator_name"])]

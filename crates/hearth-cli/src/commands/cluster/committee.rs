@@ -101,22 +101,6 @@ enum Command {
         #[arg(value_parser = path())]
         folder: PathBuf,
     },
-    /// Take a seat back from a friend, and get a new link for it.
-    #[command(hide = true)]
-    Reopen {
-        /// The seat's number.
-        seat: u8,
-        /// Don't ask before discarding the keys from an earlier ceremony.
-        #[arg(long)]
-        yes: bool,
-    },
-    /// Cancel or leave the plan. Any keys and registrations are kept.
-    #[command(hide = true)]
-    Cancel {
-        /// Don't ask for confirmation.
-        #[arg(long)]
-        yes: bool,
-    },
 }
 
 pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<ExitCode> {
@@ -141,10 +125,6 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
             Command::Backup { folder } => CommitteeRequest::Backup {
                 folder: std::path::absolute(folder)?.display().to_string(),
             },
-            Command::Reopen { seat, yes } => reopen(committee, *seat, *yes)?,
-            Command::Cancel { yes } => {
-                return cancel(&mut client, committee, *yes, node.json).await;
-            }
         };
         show(&client.committee(request).await?, node);
         Ok(ExitCode::SUCCESS)
@@ -152,7 +132,7 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
 }
 
 /// Returns the node's committee, unless it has already performed its first duty. Also returns
-/// `None` if the request fails, as it does with a node of an earlier version.
+/// `None` if the request fails.
 pub(crate) async fn unfinished(client: &mut Client) -> Option<Committee> {
     client
         .committee(CommitteeRequest::Show)

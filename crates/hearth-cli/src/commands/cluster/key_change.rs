@@ -20,9 +20,9 @@ use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, InputField, UiError};
 use hearth_api::forming::{
-    BeginCeremonyRequest, ConfirmWordsRequest, EARLIER_HISTORY_MARK, Forming, FormingSeat,
-    FormingStage, LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest,
-    SetReadyRequest, TakeSeatRequest,
+    BeginCeremonyRequest, ConfirmWordsRequest, Forming, FormingSeat, FormingStage,
+    LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, SetReadyRequest,
+    TakeSeatRequest,
 };
 use hearth_api::settings::SettingsRequest;
 use hearth_types::ClusterId;
@@ -47,7 +47,7 @@ const CONTACT_QUESTION: &str =
 pub(crate) struct Options {
     /// Your name, as the other operators see it. If it's empty, your node uses its nickname
     /// setting.
-    #[arg(long, alias = "name", value_name = "NAME", default_value = "")]
+    #[arg(long, value_name = "NAME", default_value = "")]
     nickname: String,
     /// Address at which the other operators can reach your node during setup. Default: detected
     /// automatically
@@ -262,10 +262,8 @@ async fn begin(node: &mut Client, forming: &Forming) -> anyhow::Result<bool> {
 
         // If only the signing history was refused, just ask for it again. Other obstacles can last
         // a while, and the user might put the keys back in the meantime, so the removal has to be
-        // confirmed again. Older nodes mark a refused history in `details` instead of `field`.
-        if error.field != Some(InputField::OldHistory)
-            && error.details.as_deref() != Some(EARLIER_HISTORY_MARK)
-        {
+        // confirmed again.
+        if error.field != Some(InputField::OldHistory) {
             return Ok(false);
         }
     }

@@ -27,7 +27,7 @@ use shared::{SharedArguments, own_wallet};
 use super::charon_seat::CharonArguments;
 use super::key_change::{self, Change, Options};
 use super::split::SplitArguments;
-use super::{cancel, committee, setup};
+use super::{committee, setup};
 use crate::commands::validator::stake::address::mention;
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
@@ -62,12 +62,6 @@ pub(crate) struct InviteArguments {
     /// Compound rewards into the stake, up to 2048 ETH per validator.
     #[arg(long, requires = "cluster")]
     compounding: bool,
-    /// Cancel the planned cluster. Its invitations become invalid.
-    #[arg(long, hide = true, conflicts_with = "cluster")]
-    cancel: bool,
-    /// Don't ask before --cancel stops a key ceremony.
-    #[arg(long, hide = true, requires = "cancel", conflicts_with = "cluster")]
-    yes: bool,
     #[command(flatten)]
     shared: SharedArguments,
     #[command(flatten)]
@@ -100,11 +94,8 @@ pub(crate) struct JoinArguments {
     #[arg(long, value_name = "ADDRESS", requires = "link")]
     wallet: Option<String>,
     /// File or HTTPS URL of the cluster definition, if your node is waiting for one.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["link", "leave"])]
+    #[arg(long, value_name = "FILE", conflicts_with = "link")]
     definition: Option<String>,
-    /// Give up your seat.
-    #[arg(long, hide = true, conflicts_with = "link")]
-    leave: bool,
     #[command(flatten)]
     options: Options,
     #[command(flatten)]
@@ -117,15 +108,6 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
         arguments;
     run_node_command(async {
         let mut node = arguments.node.connect_for_setup().await?;
-        if arguments.cancel {
-            if setup::lobby(&mut node).await?.is_some_and(|forming| forming.change.is_some()) {
-                bail!(
-                    "Your node has a cluster change in progress. To cancel it: hearth cluster cancel"
-                );
-            }
-            return cancel::leave_lobby(&mut node, arguments.yes, arguments.node.json).await;
-        }
-
         let (Some(name), Some(network)) = (cluster, network) else {
             return continue_planned(&mut node, arguments).await;
         };
@@ -229,14 +211,6 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
         let mut node = arguments.node.connect_for_setup().await?;
         let (forming, committee) = setup::unfinished(&mut node).await?;
         let joined_committee = committee.filter(|committee| committee.invited_by.is_some());
-        if arguments.leave {
-            return match (&forming, &joined_committee) {
-                (None, Some(joined)) => {
-                    committee::cancel(&mut node, joined, arguments.yes, json).await
-                }
-                _ => cancel::leave_lobby(&mut node, arguments.yes, json).await,
-            };
-        }
 
         if let Some(source) = &arguments.definition {
             let is_url = source.contains("://");

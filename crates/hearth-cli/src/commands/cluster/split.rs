@@ -27,7 +27,7 @@ pub(crate) struct SplitArguments {
     /// Keep their validator client running until you're asked to remove the keys. If your node
     /// restarts, run the command again with this option but without the cluster's name.
     #[arg(long, value_name = "DIR", value_parser = path(), group = "withdrawal")]
-    #[arg(conflicts_with_all = ["validators", "compounding", "cancel"])]
+    #[arg(conflicts_with_all = ["validators", "compounding"])]
     split_keys_dir: Option<PathBuf>,
     /// Comma-separated indexes or public keys of the validators to split. Leave this out to list
     /// them.

@@ -10,12 +10,11 @@ use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
 use hearth_api::settings::{
-    ChangeConfigReply, ChangeConfigRequest, ChangeSettingsRequest, ConfigEdit, ConfigReply,
-    ConfigRequest, ConfigTarget,
+    ChangeConfigReply, ChangeConfigRequest, ConfigEdit, ConfigReply, ConfigRequest, ConfigTarget,
 };
 use hearth_files::state::{StateFile, UPDATES};
 use hearth_home::folder::{DataFolder, parent_data_directory};
-use hearth_settings::config::{as_settings_request, change_files, list_files};
+use hearth_settings::config::{change_files, list_files};
 use hearth_settings::keys::{Key, KeyPath, Scope};
 use hearth_ssv_node::{read_boot_node, read_peer};
 use hearth_text::text;
@@ -27,7 +26,6 @@ use crate::data_folder::has_node;
 use crate::failure::CodedError;
 use crate::node::NodeArguments;
 use crate::node::which::ClusterArguments;
-use crate::output;
 
 /// Access to the settings of one node.
 pub(super) struct Store {
@@ -74,7 +72,7 @@ impl Store {
         Ok(store)
     }
 
-    pub(super) fn new(home: PathBuf, client: Option<Client>) -> Self {
+    fn new(home: PathBuf, client: Option<Client>) -> Self {
         Self { clusters: Cluster::all_in(&home), home, client, target: ConfigTarget::Automatic }
     }
 
@@ -82,16 +80,8 @@ impl Store {
         &self.home
     }
 
-    /// Selects the cluster in the data directory itself, if there is one. That's the cluster that
-    /// the older `hearth settings` command has always used.
-    pub(super) fn prefer_top_cluster(&mut self) {
-        if self.clusters.iter().any(|cluster| cluster.target == ConfigTarget::Node) {
-            self.target = ConfigTarget::Node;
-        }
-    }
-
     /// Applies `--cluster`.
-    pub(super) async fn choose(&mut self, which: &ClusterArguments) -> Result<(), UiError> {
+    async fn choose(&mut self, which: &ClusterArguments) -> Result<(), UiError> {
         let Some(wanted) = &which.cluster else { return Ok(()) };
         if let Some(cluster) = clusters::find(&self.clusters, wanted) {
             self.target = cluster.target.clone();
@@ -142,15 +132,7 @@ impl Store {
 
     pub(super) async fn list(&mut self) -> Result<ConfigReply, UiError> {
         let Some(client) = &mut self.client else { return list_files(&self.home, &self.target) };
-        match client.config(ConfigRequest { target: self.target.clone() }).await {
-            Err(error) if error.code == ErrorCode::UnknownCommand => {
-                output::stderr_line(
-                    "Your node is running an older version, so these are the saved values. Its command line may override them.",
-                );
-                list_files(&self.home, &self.target)
-            }
-            reply => reply,
-        }
+        client.config(ConfigRequest { target: self.target.clone() }).await
     }
 
     /// Applies the edits. Unless `confirmed` is set, a risky edit changes nothing, and the reply
@@ -177,12 +159,7 @@ impl Store {
             return Ok(change_files(&self.home, &request)?);
         };
 
-        match client.change_config(request.clone()).await {
-            Err(error) if error.code == ErrorCode::UnknownCommand => {
-                Ok(self.change_older_node(&request).await?.ok_or(error)?)
-            }
-            reply => Ok(reply?),
-        }
+        Ok(client.change_config(request).await?)
     }
 
     /// Makes those of the node's startup checks that need more than the settings: the ones that
@@ -213,50 +190,6 @@ impl Store {
             }
             _ => Ok(()),
         }
-    }
-
-    /// Falls back to the `change_settings` request, for a running node whose version doesn't know
-    /// `change_config`. That request only covers a few settings, and this returns `None` if it
-    /// can't make the change.
-    async fn change_older_node(
-        &mut self,
-        request: &ChangeConfigRequest,
-    ) -> Result<Option<ChangeConfigReply>, UiError> {
-        let Some(mut change) = as_settings_request(&request.edits) else { return Ok(None) };
-        // The older node wouldn't ask for confirmation before turning one of these off.
-        let turns_off = change.execution_client.as_deref() == Some("")
-            || [&change.beacon_nodes, &change.time_servers].contains(&&Some(Vec::new()));
-        if turns_off && !request.confirmed {
-            return Ok(None);
-        }
-
-        // `listen` belongs to a cluster, so it goes into a request of its own.
-        let cluster = self.cluster().and_then(|cluster| cluster.id);
-        let own =
-            ChangeSettingsRequest { cluster, listen: change.listen.take(), ..Default::default() };
-        if self.target != ConfigTarget::Automatic {
-            change.cluster = cluster;
-        }
-
-        let Some(client) = &mut self.client else { return Ok(None) };
-        let mut changed_files = Vec::new();
-        let mut restart_needed = false;
-        for change in [change, own] {
-            // Skip a request that has nothing to change.
-            if change != (ChangeSettingsRequest { cluster: change.cluster, ..Default::default() }) {
-                let reply = client.change_settings(change).await?;
-                restart_needed |= reply.restart_needed;
-                changed_files.push(reply.file);
-            }
-        }
-        changed_files.dedup();
-
-        let mut config = ConfigReply { running: true, ..list_files(&self.home, &self.target)? };
-        for entry in &mut config.settings {
-            entry.restart_needed =
-                restart_needed && request.edits.iter().any(|edit| edit.key == entry.key);
-        }
-        Ok(Some(ChangeConfigReply { unconfirmed: Vec::new(), changed_files, config }))
     }
 }
 

@@ -3,7 +3,6 @@
 //! It also merges the operators' signing histories into a slashing protection file for the full
 //! keys.
 
-use std::borrow::Borrow;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -45,8 +44,7 @@ pub(crate) struct Arguments {
     verify: VerifyArguments,
 }
 
-pub(crate) fn run(arguments: impl Borrow<Arguments>) -> anyhow::Result<ExitCode> {
-    let arguments: &Arguments = arguments.borrow();
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     warn_after_sudo(&arguments.output_dir);
 
     // If the cluster is on a custom network, an operator's settings file describes that network.
@@ -81,8 +79,7 @@ pub(crate) fn run(arguments: impl Borrow<Arguments>) -> anyhow::Result<ExitCode>
     for (number, (validator, history)) in
         combined.validators.iter().zip(&combined.history.validators).enumerate()
     {
-        let digits: String =
-            validator.to_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(validator.to_bytes());
         output::line(format!("  keystore-{number}: 0x{digits}"));
         output::line(format!("    {}", history_text(history, combined.history.needed)));
     }

@@ -115,16 +115,9 @@ pub(super) enum WalletCommand {
         #[command(flatten)]
         signing: Signing,
     },
-    /// Propose the next deposit: 1 ETH first, and 31 ETH once that is finalized.
-    #[command(hide = true)]
-    Deposit {
-        #[command(flatten)]
-        checked: Checked,
-        #[command(flatten)]
-        signing: Signing,
-        #[command(flatten)]
-        overrides: SharedOverrides,
-    },
+    /// What `hearth validator deposit send` does for a shared stake.
+    #[command(skip)]
+    Deposit { checked: Checked, signing: Signing, overrides: SharedOverrides },
     /// Sign another member's proposal.
     ///
     /// Your node rebuilds the transaction from its own copy of the plan, and shows each recipient.
@@ -197,11 +190,8 @@ pub(super) enum WalletCommand {
         #[command(flatten)]
         signing: Signing,
     },
-    /// Propose that the Safe exits the validator. This is permanent.
-    ///
-    /// It doesn't need key shares, but costs a fee. If the nodes can still sign together, use:
-    /// hearth validator exit
-    #[command(alias = "exit", hide = true)]
+    /// What `hearth validator force-exit` does for a shared stake.
+    #[command(skip)]
     ForceExit(Signing),
     /// Propose replacing a member's wallet. Their share moves to the new wallet.
     ///

@@ -36,7 +36,7 @@ fn shared() -> SharedStakeView {
 
 #[test]
 fn each_step_of_a_deposit_overrides_only_the_named_checks() {
-    for command in ["deposit", "sign ab", "execute ab"] {
+    for command in ["sign ab", "execute ab"] {
         for (options, expected) in [
             ("--yes", &[][..]),
             ("--override-fork-check", &[Fork]),

@@ -28,9 +28,6 @@ pub(crate) enum Command {
         #[arg(long, value_name = "ADDRESS")]
         to: String,
     },
-    /// Ask the operators to exit validators permanently.
-    #[command(hide = true)]
-    Exit(Target),
     /// Remove validators from their operators, after an exit or to switch operators.
     Remove(Target),
     /// Withdraw the remaining balance after you've removed the last validator.
@@ -97,20 +94,22 @@ pub(crate) fn exit(
     data_dir: Option<PathBuf>,
     yes: bool,
 ) -> anyhow::Result<ExitCode> {
-    run(Command::Exit(Target { subject, yes, options, data_dir }))
+    send(Target { subject, yes, options, data_dir }, &SsvChange::Exit)
 }
 
-/// Prepares the transaction for a subcommand, explains it, and hands it to the owner's wallet.
 pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let (target, change) = match command {
         Command::AddBalance(Payment { target, days }) => (target, SsvChange::AddBalance { days }),
         Command::Reactivate(Payment { target, days }) => (target, SsvChange::Reactivate { days }),
         Command::FeeRecipient { target, to } => (target, SsvChange::FeeRecipient { address: to }),
-        Command::Exit(target) => (target, SsvChange::Exit),
         Command::Remove(target) => (target, SsvChange::Remove),
         Command::Withdraw(target) => (target, SsvChange::Withdraw),
     };
+    send(target, &change)
+}
 
+/// Prepares the transaction for a change, explains it, and hands it to the owner's wallet.
+fn send(target: Target, change: &SsvChange) -> anyhow::Result<ExitCode> {
     let Target { subject, yes, options, data_dir } = target;
     let OwnerOptions { wallet, operators, beacon_node, chain } = options;
     let beacon = BeaconArguments { beacon_node, data_dir };
@@ -122,7 +121,7 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         let order = ChangeOrder {
             subject,
             operators: &operators,
-            change: &change,
+            change,
             beacon_nodes: &beacon_nodes,
             home: &home,
             on_wait,
@@ -138,7 +137,7 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         return Ok(ExitCode::FAILURE);
     }
 
-    output::stderr_line(if change == SsvChange::Exit {
+    output::stderr_line(if *change == SsvChange::Exit {
         "A few minutes after the transaction is included, run this command again to check that the exit has \
          started."
     } else {

@@ -8,7 +8,7 @@ use hearth_api::view::NodeView;
 use hearth_monitor::lifetime::Service;
 use hearth_text::text;
 
-use crate::commands::config::settings::skip_command;
+use crate::commands::config::skip::skip_command;
 use crate::node::NodeArguments;
 use crate::{container, data_folder, invocation};
 
@@ -207,8 +207,7 @@ fn command(task: &OwnerTask, view: &NodeView, setup: &SetupView) -> Option<Strin
         | TaskSubject::Absent { .. }
         | TaskSubject::Selections
         | TaskSubject::Setting
-        | TaskSubject::Awake
-        | TaskSubject::Unknown => return None,
+        | TaskSubject::Awake => return None,
     })
 }
 
@@ -244,7 +243,7 @@ mod tests {
         let mut view = NodeView::default();
         assert!(
             lines(&view, Service::Missing, str::to_owned).is_empty(),
-            "an earlier node sends neither"
+            "a node that is still starting sends neither"
         );
 
         let task = |text: &str, kind: &str| json!({"rank": "warning", "text": text, "subject": {"kind": kind}});

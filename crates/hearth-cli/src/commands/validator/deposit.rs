@@ -71,7 +71,6 @@ enum Command {
     /// Check the next deposit, and get its file for the staking launchpad.
     ///
     /// The other operators see that you're making this deposit.
-    #[command(alias = "start")]
     File(StartArguments),
     #[command(flatten)]
     Other(ClusterCommand),
@@ -143,16 +142,6 @@ struct DepositContext {
     is_after_unknown_fork: bool,
 }
 
-/// What a deposit can be for, without `--keyshares`.
-#[derive(Clone, Copy)]
-pub(crate) enum Scope {
-    /// Only a cluster. The command names from version 0.1.0 use this, because they must not start
-    /// preparing a payment in cases where they used to fail.
-    Cluster,
-    /// A cluster, or the plan with professional operators if the node has no cluster.
-    ClusterOrPlan,
-}
-
 impl Arguments {
     /// Makes `--override-fork-check` work before the subcommand as well as after it.
     fn pass_on_override(&mut self) {
@@ -165,14 +154,11 @@ impl Arguments {
     }
 }
 
-pub(crate) fn run(mut arguments: Arguments, scope: Scope) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(mut arguments: Arguments) -> anyhow::Result<ExitCode> {
     arguments.pass_on_override();
     run_node_command(async {
         let mut node = arguments.node.connect().await?;
-        let plan = match scope {
-            Scope::Cluster => None,
-            Scope::ClusterOrPlan => planned_committee(&mut node, &arguments.which).await?,
-        };
+        let plan = planned_committee(&mut node, &arguments.which).await?;
 
         let command = match &arguments.command {
             Some(Command::Send(options)) => {

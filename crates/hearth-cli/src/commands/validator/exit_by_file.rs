@@ -43,7 +43,7 @@ pub(crate) enum Command {
         #[arg(value_name = "VALIDATOR", required = true)]
         validators: Vec<String>,
         /// The file to create, such as maya-exit.json.
-        #[arg(long = "output-file", alias = "output", value_name = "FILE", value_parser = path())]
+        #[arg(long = "output-file", value_name = "FILE", value_parser = path())]
         output: PathBuf,
         /// Don't ask for confirmation.
         #[arg(long)]
@@ -114,7 +114,7 @@ fn sign(
     let chosen = Approved::asked(chosen, |shown| {
         shown.iter().for_each(|validator| output::line(name(*validator)));
         output::line(
-            "An exit cannot be undone. Once enough operators have signed, anyone with their files can submit it.",
+            "An exit can't be undone, and rules out keeping the validator through the Izar upgrade. Once enough operators have signed, anyone with their files can submit it.",
         );
         output::warnings(&warnings);
         let phrase = format!("exit {}", output::counted(shown.len(), "validator"));
@@ -187,10 +187,10 @@ async fn ask_for_warnings(
     validator: ActiveValidator,
 ) -> Option<Vec<String>> {
     let ask = async {
-        let cluster = shared_stake_with(&validator.pubkey.to_string(), node).await.ok()??;
+        let shared_stake = shared_stake_with(&validator.pubkey.to_string(), node).await.ok()??;
         // Without a nonce, the node signs nothing.
         let request = ExitRequest {
-            cluster: Some(cluster),
+            cluster: Some(shared_stake.cluster?),
             validators: vec![validator.pubkey],
             ..ExitRequest::default()
         };

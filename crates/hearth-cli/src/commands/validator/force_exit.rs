@@ -5,7 +5,9 @@ use std::process::ExitCode;
 
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_types::{ClusterId, Network, ValidatorPubkey};
+use hearth_api::shared_stake::SharedStakeRequest;
+use hearth_api::stake::StakeRequest;
+use hearth_types::{Network, ValidatorPubkey};
 
 use super::{lookup, stake};
 use crate::commands::safe;
@@ -25,7 +27,7 @@ pub(super) fn run(arguments: stake::ForceExit, node: &NodeArguments) -> anyhow::
     } else {
         block_on(shared_stake_with(&arguments.subject.validator, node))??
     };
-    let Some(cluster) = shared_stake else {
+    let Some(target) = shared_stake else {
         return stake::perform(&stake::Command::ForceExit(arguments), node);
     };
 
@@ -34,7 +36,7 @@ pub(super) fn run(arguments: stake::ForceExit, node: &NodeArguments) -> anyhow::
          --safe FILE to get a file for Safe's own app.\n",
     );
     let signing = safe::Signing::new(&arguments.signing.wallet, arguments.signing.yes);
-    run_node_command(safe::propose_exit(node, cluster, signing))
+    run_node_command(safe::propose_exit(target, signing))
 }
 
 /// Fails if the running node isn't on the network from `--network`. The node would prepare the exit
@@ -58,11 +60,11 @@ async fn check_network(chain_id: u64, node: &NodeArguments) -> Result<(), UiErro
     )))
 }
 
-/// The cluster with this validator, if its stake is shared.
-pub(super) async fn shared_stake_with(
+/// The shared stake with this validator, if the node has one.
+pub(super) async fn shared_stake_with<'a>(
     validator: &str,
-    node: &NodeArguments,
-) -> Result<Option<ClusterId>, UiError> {
+    node: &'a NodeArguments,
+) -> Result<Option<safe::Target<'a>>, UiError> {
     // This command works for any validator on the chain, so the start of a key would be ambiguous.
     if validator.parse::<u64>().is_err() && validator.parse::<ValidatorPubkey>().is_err() {
         return Ok(None);
@@ -76,5 +78,17 @@ pub(super) async fn shared_stake_with(
     let view = client.status(StatusRequest {}).await?;
     let shared = view.clusters.iter().filter(|cluster| cluster.shared.is_some());
     let found = lookup::clusters_with(&mut client, shared, validator).await?;
-    Ok(found.first().map(|cluster| cluster.id))
+    if let Some(cluster) = found.first() {
+        return Ok(Some(safe::Target { node, cluster: Some(cluster.id) }));
+    }
+
+    // The status doesn't list a cluster that this operator has left.
+    let Ok(left) = client.shared_stake(SharedStakeRequest { cluster: None }).await else {
+        return Ok(None);
+    };
+    let stake = client.stake(StakeRequest { validator: validator.to_owned() }).await?;
+    if left.validator != stake.pubkey.to_string() {
+        return Ok(None);
+    }
+    Ok(Some(safe::Target { node, cluster: None }))
 }

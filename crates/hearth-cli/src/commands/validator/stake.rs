@@ -9,7 +9,7 @@ pub(crate) mod text;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail};
-use clap::{Args, Subcommand};
+use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::committee::Committee;
@@ -32,31 +32,13 @@ use crate::prompt::ask_to_confirm;
 use crate::wallet::{WalletArguments, exit_code};
 use crate::words::now_ms;
 
-/// Options of `hearth stake`, the name of all these commands in version 0.1.0.
-#[derive(Args)]
-pub(crate) struct Arguments {
-    #[command(subcommand)]
-    command: Option<Command>,
-    /// Index or public key of any validator. Default: list the transactions that your node is
-    /// tracking
-    validator: Option<String>,
-    #[command(flatten)]
-    node: NodeArguments,
-}
-
-#[derive(Subcommand)]
+/// The subcommands of `hearth validator` that [`perform`] runs.
 pub(super) enum Command {
-    Deposit {
-        #[command(flatten)]
-        deposit: Deposit,
-        #[command(flatten)]
-        which: ClusterArguments,
-    },
-    Add(TopUp),
+    TopUp(TopUp),
     Compound(Compound),
     Withdraw(Withdraw),
     ForceExit(ForceExit),
-    Move(Consolidate),
+    Consolidate(Consolidate),
     Address(Address),
     Sheet(Subject),
     Cancel(Cancel),
@@ -163,13 +145,6 @@ fn chain_id(name: &str) -> anyhow::Result<u64> {
         .context("choose a public network, such as mainnet or hoodi")
 }
 
-pub(crate) fn run(Arguments { command, validator, node }: &Arguments) -> anyhow::Result<ExitCode> {
-    match command {
-        Some(command) => perform(command, node),
-        None => show(validator.as_deref(), node),
-    }
-}
-
 /// Runs a subcommand. Those that don't simply prepare a transaction return early.
 pub(super) fn perform(command: &Command, node: &NodeArguments) -> anyhow::Result<ExitCode> {
     let order = PrepareStakeRequest::new;
@@ -198,10 +173,7 @@ pub(super) fn perform(command: &Command, node: &NodeArguments) -> anyhow::Result
             Command::Cancel(Cancel { number, yes }) => {
                 return cancel(&mut client, *number, *yes).await;
             }
-            Command::Deposit { deposit: arguments, which } => {
-                return deposit(&mut client, arguments, node, which, None).await;
-            }
-            Command::Add(TopUp { subject, amount, payer, signing }) => {
+            Command::TopUp(TopUp { subject, amount, payer, signing }) => {
                 let proof = Some(payer.proof(signing.wallet.browser, signing.yes)?);
                 let request = order(StakeKind::Add, &subject.validator, Some(*amount));
                 (PrepareStakeRequest { proof, ..request }, signing)
@@ -215,7 +187,7 @@ pub(super) fn perform(command: &Command, node: &NodeArguments) -> anyhow::Result
             Command::ForceExit(ForceExit { subject, signing, .. }) => {
                 (order(StakeKind::ForceExit, &subject.validator, None), signing)
             }
-            Command::Move(Consolidate { source, target, signing }) => {
+            Command::Consolidate(Consolidate { source, target, signing }) => {
                 let request = order(StakeKind::Move, source, None);
                 (PrepareStakeRequest { target: Some(target.clone()), ..request }, signing)
             }

@@ -8,7 +8,7 @@ use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::committee::Committee;
-use hearth_types::ClusterId;
+use hearth_api::shared_stake::SharedStakeRequest;
 
 use super::overrides::SharedOverrides;
 use crate::commands::safe;
@@ -38,9 +38,9 @@ pub(super) async fn run(
     plan: Option<Committee>,
 ) -> anyhow::Result<ExitCode> {
     let stake::Deposit { next, signing } = &arguments.deposit;
-    let shared_stake =
-        if next.has_keyshares() { None } else { shared_stake(client, which).await? };
-    let Some(cluster) = shared_stake else {
+    let is_for_ssv = next.has_keyshares() || plan.is_some();
+    let shared_stake = if is_for_ssv { None } else { shared_stake(client, node, which).await? };
+    let Some(target) = shared_stake else {
         ensure!(
             !arguments.confirm_checked && !arguments.override_checklist,
             "--confirm-checked and --override-checklist only apply to a shared stake. Run the command again without them."
@@ -58,17 +58,28 @@ pub(super) async fn run(
 
     let overrides = SharedOverrides::new(next.fork, arguments.override_checklist);
     let signing = safe::Signing::new(&signing.wallet, signing.yes);
-    safe::propose_deposit(node, cluster, signing, arguments.confirm_checked, overrides).await
+    safe::propose_deposit(target, signing, arguments.confirm_checked, overrides).await
 }
 
 /// The selected cluster, if its stake is shared.
-async fn shared_stake(
+async fn shared_stake<'a>(
     client: &mut Client,
+    node: &'a NodeArguments,
     which: &ClusterArguments,
-) -> anyhow::Result<Option<ClusterId>> {
+) -> anyhow::Result<Option<safe::Target<'a>>> {
     let named = which.resolve_cluster(client).await?;
     let view = client.status(StatusRequest {}).await?;
+
+    // The status doesn't list a cluster that this operator has left.
+    if view.clusters.is_empty()
+        && view.left_out.is_empty()
+        && client.shared_stake(SharedStakeRequest { cluster: None }).await.is_ok()
+    {
+        return Ok(Some(safe::Target { node, cluster: None }));
+    }
+
     // If no single cluster matches, the deposit itself will fail and explain why.
     let cluster = view.cluster(named).ok().flatten();
-    Ok(cluster.filter(|cluster| cluster.shared.is_some()).map(|cluster| cluster.id))
+    let shared = cluster.filter(|cluster| cluster.shared.is_some());
+    Ok(shared.map(|cluster| safe::Target { node, cluster: Some(cluster.id) }))
 }
