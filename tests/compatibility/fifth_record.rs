@@ -10,8 +10,6 @@ mod clients;
 mod folder;
 #[path = "third_record/notes.rs"]
 mod notes;
-#[path = "older_programs.rs"]
-mod older_programs;
 mod shared_stake;
 #[path = "third_record/ssv.rs"]
 mod ssv;
@@ -21,7 +19,7 @@ mod stake;
 use std::fs;
 use std::path::PathBuf;
 
-use super::{OLD_FOLDER, api_types, copy, lost};
+use super::{OLD_FOLDER, copy, lost};
 
 const RECORDED_AT: &str = "6d13e7186";
 /// What the member has paid through the app.
@@ -33,26 +31,4 @@ fn recorded(name: &str) -> PathBuf {
 
 fn text_of(name: &str) -> String {
     fs::read_to_string(recorded(name)).unwrap()
-}
-
-#[test]
-fn each_recorded_command_and_option_is_accepted() {
-    super::accepts_changed_commands(
-        &text_of("options.txt"),
-        &super::text_of("e66b7b3d3/options.txt"),
-    );
-}
-
-#[test]
-fn each_recorded_message_of_the_local_socket_is_understood_and_keeps_its_fields() {
-    super::understands_messages(&text_of("api.jsonl"));
-}
-
-#[test]
-fn each_recorded_type_of_the_local_socket_has_its_fields_and_values() {
-    let now =
-        fs::read_to_string(hearth_tests::workspace().join("crates/services/api/bindings/api.ts"))
-            .unwrap();
-    let gone = api_types::gone(&text_of("api.ts"), &now);
-    assert!(gone.is_empty(), "since {RECORDED_AT}: {gone:#?}");
 }

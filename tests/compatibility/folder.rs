@@ -260,7 +260,7 @@ fn the_recorded_backup_is_tested_and_restored() {
     let backup = recorded("backup.hearthbackup");
     let words = recorded("passphrase.txt");
     let from = [backup.to_str().unwrap(), "--passphrase-file", words.to_str().unwrap()];
-    work.succeeds("backup", &[&["practise"], &from[..]].concat());
+    work.succeeds("backup", &[&["test"], &from[..]].concat());
     work.succeeds("backup restore --yes --data-dir restored", &from);
     let notes = json(&fs::read(work.path("restored/backup-notes.json")).unwrap());
     assert!(notes["practised_ms"].is_u64(), "a restore counts as a test: {notes}");
@@ -276,12 +276,12 @@ fn the_recorded_backup_is_tested_and_restored() {
 #[test]
 fn the_recorded_charon_folder_and_cluster_are_read() {
     let work = WorkingFolder::new();
-    work.succeeds("import charon charon --data-dir taken", &TESTNET);
+    work.succeeds("charon import charon --data-dir taken", &TESTNET);
     let shown = json(&work.succeeds("slashing show --json --data-dir taken", &TESTNET).stdout);
     assert_eq!(shown["validators"].as_array().map(Vec::len), Some(2), "{shown}");
     for node in 0..4 {
         work.succeeds(&format!("cluster verify cluster/node{node}"), &[]);
     }
-    work.succeeds("combine --cluster-dir cluster --output-dir whole", &[]);
+    work.succeeds("keys combine --cluster-dir cluster --output-dir whole", &[]);
     assert!(fs::read_dir(work.path("whole")).unwrap().count() >= 2);
 }

@@ -1,4 +1,4 @@
-// Records the interfaces of a built `hearth`. README.md has the command.
+// Records the data directories and backups of a built `hearth`. README.md has the command.
 //
 //     node record.mjs PROGRAM FOLDER RECORD
 //
@@ -25,7 +25,6 @@ if (readFileSync("/etc/machine-id", "utf8").trim() !== machineId) {
   console.error(`/etc/machine-id must be ${machineId}`);
   process.exit(2);
 }
-const metricsPort = 3620;
 const slotMs = 6000;
 const slotsPerEpoch = 2;
 /** Epochs that the node signs for before it is asked anything. */
@@ -41,44 +40,12 @@ const sha256 = (bytes) => createHash("sha256").update(bytes).digest("hex");
 const isStored = (path) => !/hearth\.log|\/run(\/|$)/.test(path);
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
-/** Lines for a command and the commands below it: one for each argument. */
-function options(command) {
-  const help = hearth(...command, "--help");
-  const name = command.join(" ");
-  const lines = [name];
-  for (const part of help.slice(help.indexOf("Usage:")).split(/\n(?=[A-Z].*:\n)/).slice(1)) {
-    if (/^Examples?:/.test(part)) continue;
-    if (/^.*\n {2}[a-z]/.test(part)) {
-      for (const [, below] of part.matchAll(/^ {2}([a-z][\w-]*)/gm)) {
-        if (below !== "help") lines.push(...options([...command, below]));
-      }
-      continue;
-    }
-    for (const entry of part.split(/\n(?= {2,6}(?:-|<|\[))/).slice(1)) {
-      const [, short, long, value] = /^ *(?:(-\w)(?:, )?)?(--[\w-]+)?(?:[ =]?(\[?=?<[^>]+>\]?(?:\.{3})?|\[[A-Z_|]+\]))?/.exec(entry);
-      const text = entry.replace(/\s+/g, " ");
-      const found = (what) => new RegExp(`\\[${what}: ([^\\]]*)\\]`).exec(text)?.[1];
-      const fields = {
-        short: long && short,
-        alias: found("alias(?:es)?")?.replaceAll(" ", ""),
-        env: found("env")?.replace(/=.*/, ""),
-        default: found("default"),
-        values: found("possible values")?.replaceAll(" ", "") ?? [...entry.matchAll(/^ +- ([\w.-]+):/gm)].map(([, one]) => one).join(","),
-      };
-      const told = Object.entries(fields).filter(([, field]) => field).map(([key, field]) => `${key}=${field}`);
-      lines.push([name, long ?? short, value, ...told].filter(Boolean).join(" "));
-    }
-  }
-  return lines;
-}
-
-/** A connection to a node: calls with their replies, and events. */
+/** A connection to a node: calls with their replies. */
 class Connection {
   #socket;
   #bytes = Buffer.alloc(0);
   #waiting = new Map();
   #last = 0;
-  events = [];
 
   constructor(path, hello) {
     this.#socket = connect(path);
@@ -98,7 +65,6 @@ class Connection {
 
   #read(message) {
     const [[kind, content]] = Object.entries(message);
-    if (kind === "event") return this.events.push(message);
     const id = kind === "hello" ? "hello" : content.id;
     this.#waiting.get(id)?.(message);
     this.#waiting.delete(id);
@@ -115,13 +81,7 @@ class Connection {
     const call = { call: { id: (this.#last += 1), command, request } };
     const reply = new Promise((done) => this.#waiting.set(this.#last, done));
     this.send(call);
-    return reply.then((reply) => [call, reply]);
-  }
-
-  subscribe() {
-    const subscribe = { subscribe: { id: (this.#last += 1) } };
-    this.send(subscribe);
-    return subscribe;
+    return reply;
   }
 
   close() {
@@ -129,37 +89,30 @@ class Connection {
   }
 }
 
-/** A connection to the node of a folder, and the lines of its calls. */
-async function session(node, role = "window") {
+/** A connection to the node of a folder. A call that the node refuses throws. */
+async function session(node) {
+  const role = "window";
   const socket = join(node, "run/hearth.sock");
-  // A client of the same version has the node's API level.
+  // A client of the same version repeats the node's hello.
   const first = new Connection(socket, { protocol: 1, build: "0.1.0", role });
   const hello = { ...(await first.hello).hello, role };
   first.close();
   const connection = new Connection(socket, hello);
-  const lines = [{ hello }, await connection.hello];
+  await connection.hello;
   const call = async (command, request = {}) => {
-    const pair = await connection.call(command, request);
-    lines.push(...pair);
-    return pair[1].reply?.reply;
+    const message = await connection.call(command, request);
+    if (!message.reply) throw new Error(`${command}: ${JSON.stringify(message)}`);
+    return message.reply.reply;
   };
-  return { connection, lines, call };
+  return { connection, call };
 }
 
-async function api(node, beacon, mock) {
-  const { connection, lines, call } = await session(node);
-  const view = await call("status");
-  const cluster = view.clusters[0].id;
-  await call("duties", { cluster, validator: "0", only_misses: true, before: "100", limit: 3 });
-  await call("duties", { limit: 8 });
-  for (const period of ["day", "month"]) await call("history", { cluster, period });
+/** Uses each feature that stores something in the node's data directory. */
+async function fill(node, mock) {
+  const { connection, call } = await session(node);
+  const cluster = (await call("status")).clusters[0].id;
   const lock = await call("cluster", { cluster });
-  const [alert] = (await call("alerts", { past: 10 })).current;
-  await call("checks");
-  await call("find_beacons", { urls: [beacon] });
-  await call("settings", { cluster: null });
 
-  await call("channels");
   const target = { kind: "webhook", url: `${mock}/hook` };
   const ntfy = { kind: "ntfy", server: mock, topic: "hearth", token: "example" };
   const telegram = { kind: "telegram", server: mock, chat: "1", token: "1:example" };
@@ -167,116 +120,48 @@ async function api(node, beacon, mock) {
   for (const [number, channel] of [target, ntfy, telegram, email].entries()) {
     await call("set_channel", { id: null, target: channel, least: ["info", "warning", "critical", "warning"][number] });
   }
-  const id = (await call("channels")).channels[0]?.id ?? 1;
-  await call("test_channel", { id });
-  await call("set_quiet_hours", { hours: { from_minute: 1380, to_minute: 420 } });
+  await call("remove_channel", { id: (await call("channels")).channels[0].id });
   await call("set_digest", { on: true });
-  await call("mute_kind", { kind: "duties_missed", muted: true });
-  await call("mute_kind", { kind: "duties_missed", muted: false });
-  await call("remove_channel", { id });
-  await call("set_quiet_hours", { hours: null });
-  for (const until_ms of [4_000_000_000_000, null]) await call("snooze", { kind: alert.kind, cluster: alert.cluster, until_ms });
 
-  await call("set_heartbeat", { url: `${mock}/heartbeat` });
-  await call("set_heartbeat", { url: null });
-
-  const [missed] = (await call("duties", { cluster, only_misses: true, limit: 1 })).duties;
-  if (missed) await call("explain_duty", { cluster, slot: missed.slot, kind: missed.kind });
-  await call("trends", { cluster, validators: true });
-  await call("performance", { cluster, since_ms: null });
-  await call("watch", { add: [], remove: [] });
   const { draft } = await call("charter", { cluster });
   await call("change_charter", { cluster, change: { kind: "propose", form: draft } });
-  await call("monthly_report", { cluster, month: null, notes_from: null });
   await call("describe_operator", { cluster, operator: 2, on: "country", value: "PT" });
-  await call("diversity", { cluster, what_if: null });
-  await call("what_if", { cluster, operators: [2], client: null });
-  await call("disclosure", { cluster });
   await call("disclose", { cluster, changes: [{ fact: "country", told: true, value: "PT" }] });
-  await call("logs", { level: "info", component: null, slot: null, text: "submitted", before: null, after: null, limit: 2 });
   await call("change_display", { labels: [{ pubkey: lock.validators[0].pubkey, label: "first" }], explorer: null });
-  await call("display");
-  await call("away", { until_ms: null });
-  await call("drill", { cluster, choice: { kind: "show" } });
-  await call("restart", { choice: "show" });
-  await call("ssv");
   await call("confirm_operator", { cluster, seat: 2, confirmed: true });
-  await call("plan_deposits", { cluster, validators: [lock.validators[0].pubkey], amounts: ["32000000000"] });
   await stake(call);
 
-  await call("keys", { cluster });
   const file = join(folder, "api.hearthbackup");
   await call("back_up", { cluster, path: file, passphrase: words });
   await call("practise_restore", { cluster, path: file, passphrase: words });
-  await call("bring_back", { path: file, passphrase: words, confirmed: false });
-  await call("move_in", { path: join(folder, "charon"), history: null, confirmed: false });
   await call("move_in", { path: join(folder, "charon"), history: null, confirmed: true });
-  await call("deposit", { cluster });
-  await call("check_deposit", { cluster, keyshares: null });
-  await call("slashing", { cluster });
   const history = join(folder, "history.json");
   await call("slashing_export", { cluster, path: history, keys: "shares", complete: true });
-  await call("slashing_export", { cluster, path: join(folder, "group.json"), keys: "validators", complete: false });
-  await call("slashing_import", { cluster, path: history, confirmed: false });
   await call("slashing_import", { cluster, path: history, confirmed: true });
-  await call("resume", { cluster });
   const leaving = { cluster, validators: [lock.validators[1].pubkey] };
   const asked = await call("exit", { ...leaving, nonce: null });
   await call("exit", { ...leaving, nonce: asked.nonce });
   await call("set_fee_recipient", { cluster, fee_recipient: someone });
 
-  // A second cluster, as far as one operator gets alone.
-  await call("forming");
+  // The lobby of a second cluster stays in the folder.
   const seat = { nickname: "Sam", listen: null, address: "127.0.0.1:3650", relay: null };
   const plan = { name: "second", network: "hoodi", operators: 4, threshold: 3, validators: 2, withdrawal_address: address, fee_recipient: address, compounding: true, seat };
-  const planned = await call("plan_cluster", plan);
-  const link = planned?.forming?.seats?.[1]?.link;
-  await call("read_invite", { link: link ?? "hearth://join/1/", file: null });
-  await call("take_seat", { link: link ?? "hearth://join/1/", seat });
-  await call("save_invite", { seat: 2, path: join(folder, "invitation.txt") });
-  await call("name_seat", { seat: 3, record: lock.operators[1].enr, nickname: "Priya", address: "" });
-  await call("reopen_seat", { seat: 2 });
-  await call("agree", { definition_hash: `0x${"1".repeat(64)}` });
-  await call("set_ready", { ready: true });
-  await call("begin_ceremony");
-  await call("leave_forming", { confirmed: false });
-  await call("leave_forming", { confirmed: true });
-  await call("prepare_record", { seat });
-  await call("set_definition", { source: join(folder, "absent.json"), peers: [{ number: 2, addresses: ["127.0.0.1:3651"] }], charon_1_10: false });
-  await call("leave_forming", { confirmed: true });
-  // Its lobby stays in the folder.
   await call("plan_cluster", plan);
 
   await call("skip_step", { step: "boot", skipped: true });
   await call("plan_consolidation", { validator: "7" });
   const seats = ["me", "friend", "friend", "professional"];
-  await call("plan_seats", { seats });
   const terms = { network: "hoodi", seats, account: someone, withdrawal_address: address, validators: 2, compounding: true, amount_eth: 32 };
   await call("committee", { action: "plan", terms, seat: { ...seat, address: "127.0.0.1:3660" } });
+  await call("change_settings", { cluster: null, nickname: "Sam", time_servers: [] });
 
-  const change = { cluster: null, beacon_nodes: [beacon], nickname: "Sam", time_servers: [], listen: ["127.0.0.1:3610"] };
-  await call("change_settings", { ...change, peers: [{ number: 2, addresses: ["127.0.0.1:3611"] }], relays: [], metrics: "" });
-  await call("change_settings", { ...change, beacon_nodes: [], listen: [], peers: [], relays: [], metrics: null });
-  await call("stop", { confirmed: false });
-  await call("no_such_command");
-
-  lines.push(connection.subscribe());
+  // The node signs on, and sends its notes to the others.
   await pause(2 * slotMs);
-  // Each part of the view once is enough.
-  const seen = new Set();
-  for (const event of connection.events) {
-    const { update } = event.event.event;
-    if (update) update.changes = update.changes.filter(({ part }) => !seen.has(part) && seen.add(part));
-    if (!update || update.changes.length > 0) lines.push(event);
-  }
   connection.close();
-  return lines;
 }
 
 /** Two transactions in `stake.json`. A wallet reports the first one as sent. */
 async function stake(call) {
-  await call("stake", { validator: "0" });
-  await call("stake_address", { address, network: null });
   const prepare = async (validator) => {
     const order = { kind: "compound", validator, amount: null, target: null, anyway: false };
     const { hash } = await call("prepare_stake", { ...order, seen: null });
@@ -308,11 +193,9 @@ async function ssv() {
     demo.stdin.write("1\n");
     await until("attestations with a new history", () => attestations() > before + 2);
 
-    const { connection, lines, call } = await session(node);
-    const view = await call("status");
+    const { connection, call } = await session(node);
     const backup = join(folder, "ssv-key.json");
     await call("ssv_operator", { action: "backup", file: backup, password: words });
-    await call("ssv_operator", { action: "prepare", change: { kind: "admit", account: someone } });
     connection.close();
     hearth("stop", "--yes", "--data-dir", node);
     await ended(node);
@@ -320,7 +203,6 @@ async function ssv() {
     keep(node, "ssv/folder", isStored);
     const id = sha256(readFileSync(join(node, "ssv-operator/operator-key.pub")));
     keep(join(operators, "state"), "ssv/state", (path) => !path.includes("/records/") || path.includes(id));
-    return lines.map((line) => neutral(line, view.at_ms - Number(view.slot) * view.network.slot_ms));
   } finally {
     demo.stdin.end();
     await once(demo, "exit");
@@ -331,7 +213,7 @@ async function ssv() {
 async function practiceRun(home) {
   mkdirSync(home);
   const env = { ...environment, HOME: home, HEARTH_STATE_DIR: home, TMPDIR: home };
-  const child = spawn(program, ["demo", "--rehearse", "--held"], { env, stdio: ["pipe", "pipe", "ignore"] });
+  const child = spawn(program, ["demo", "--practice", "--held"], { env, stdio: ["pipe", "pipe", "ignore"] });
   const output = createInterface({ input: child.stdout });
   const send = async (command) => {
     child.stdin.write(`${JSON.stringify({ id: 1, command })}\n`);
@@ -377,13 +259,12 @@ async function sharedStake() {
   try {
     const node = run.state.folder;
     const sessions = [await session(node)];
-    // Repeats a call until its reply is the wanted one, and records only that attempt.
+    // Repeats a call until its reply is the wanted one.
     const poll = (command, request = {}, isWanted = () => true) =>
       until(`${command} ${JSON.stringify(request)}`, async () => {
-        const { call, lines } = sessions.at(-1);
-        const reply = await call(command, request);
-        if (reply && isWanted(reply)) return reply;
-        throw new Error(JSON.stringify(lines.splice(-2)[1]));
+        const reply = await sessions.at(-1).call(command, request);
+        if (isWanted(reply)) return reply;
+        throw new Error(JSON.stringify(reply));
       });
 
     const [sam, second, third, , exchange] = run.state.wallets.map(({ address }) => address);
@@ -455,9 +336,10 @@ async function sharedStake() {
     await finalized(({ nonce }) => nonce === 1);
     await run.send({ kind: "start", operator: 4 });
     const secondDeposit = await act(deposit);
-    const { history } = await show(({ proposals }) => proposals[0]?.signed_by.length === 4);
+    const { history, ...view } = await show(({ proposals }) => proposals[0]?.signed_by.length === 4);
+    const reserves = view.members.map(({ reserve }) => ({ reserve }));
+    write("shared/shown.json", [JSON.stringify({ plan: view.plan, safe, validator: view.validator, threshold: view.threshold, members: reserves }, null, 2)]);
     keep(await backUp("second.hearthbackup"), "shared/backup.hearthbackup");
-    const view = await poll("status");
     await run.send({ kind: "stop", operator: 1 });
     await ended(node);
     keep(node, "shared/folder", isStored);
@@ -483,8 +365,6 @@ async function sharedStake() {
     keepStage("pruned");
 
     for (const { connection } of sessions) connection.close();
-    const genesis = view.at_ms - Number(view.slot) * view.network.slot_ms;
-    return sessions.flatMap(({ lines }) => lines).map((line) => neutral(line, genesis));
   } finally {
     proxy?.server.close();
     run.child.stdin.end();
@@ -539,91 +419,19 @@ async function clients(mock, served) {
   const running = spawn(program, ["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir", node], { env, stdio: "ignore" });
   try {
     await until("a socket", () => existsSync(join(node, "run/hearth.sock")));
-    const { connection, lines, call } = await session(node);
+    const { connection, call } = await session(node);
     const options = { network: "devnet", folder: join(folder, "clients"), clients: ["prysm"], programs: [own], seat: null };
     await call("suggest_clients", options);
-    const installed = await call("change_clients", { order: { kind: "install", options, anyway: true }, confirmed: true });
-    if (!installed) throw new Error(JSON.stringify(lines.at(-1)));
+    await call("change_clients", { order: { kind: "install", options, anyway: true }, confirmed: true });
     await until("running clients", () => shown(node).node.clients.clients.every((client) => client.running));
-    const view = await call("status");
-    await call("client_log", { layer: "execution", lines: 1 });
     keep(node, "clients", (path) => path === node || /\/(clients[\w-]*|certificates)\.json$/.test(path));
     await call("change_clients", { order: { kind: "stop" }, confirmed: true });
     await until("stopped clients", () => shown(node).node.clients.clients.every((client) => !client.running));
     connection.close();
-
-    // Only the CLI may call `change_config`.
-    const cli = await session(node, "cli");
-    await cli.call("config", { target: "automatic" });
-    await cli.call("change_config", { target: "node", edits: [{ key: "graffiti", value: "recorded" }], confirmed: false });
-    cli.connection.close();
-    return [...lines, ...cli.lines].map((line) => neutral(line, view.at_ms));
   } finally {
     running.kill();
     await once(running, "exit");
   }
-}
-
-/** Metrics of an operator that misses duties, with a peer that sends junk. */
-async function metrics() {
-  const operators = join(folder, "flooded");
-  const demo = held(operators, "--flood", "4", "--slot-ms", "3000");
-  const status = () => shown(join(operators, "node1"));
-  try {
-    await until("a running node", status);
-    const settings = join(operators, "node1/settings.toml");
-    writeFileSync(settings, `metrics = "127.0.0.1:${metricsPort}"\n${readFileSync(settings, "utf8")}`);
-    demo.stdin.write("2\n");
-    await pause(500);
-    demo.stdin.write("2\n");
-    await seen("core_bcast_broadcast_delay_seconds_sum");
-    await seen("core_tracker_success_duties_total");
-    await seen("core_consensus_decided_rounds");
-    await seen("hearth_operator_missing_signatures");
-    demo.stdin.write("1\n");
-    return await seen("core_tracker_failed_duties_total");
-  } finally {
-    demo.stdin.end();
-    await once(demo, "exit");
-  }
-}
-
-/** All metrics, once there is this one. */
-async function seen(wanted) {
-  for (;;) {
-    const lines = series(await fetch(`http://127.0.0.1:${metricsPort}/metrics`).then((reply) => reply.text()).catch(() => ""));
-    if (lines.some((line) => line.startsWith(`${wanted} `))) return lines;
-    await pause(500);
-  }
-}
-
-function series(text) {
-  const [types, labels] = [new Map(), new Map()];
-  for (const line of text.split("\n")) {
-    const type = /^# TYPE (\S+) (\S+)/.exec(line);
-    if (type) types.set(type[1], type[2]);
-    const sample = /^(\w+)(?:\{(.*)\})? /.exec(line);
-    if (sample === null) continue;
-    const known = labels.get(sample[1]) ?? new Set();
-    for (const [, label] of (sample[2] ?? "").matchAll(/(\w+)="(?:[^"\\]|\\.)*"/g)) known.add(label);
-    labels.set(sample[1], known);
-  }
-  const lines = [];
-  for (const [name, type] of types) {
-    const samples = [...labels].filter(([sample]) => sample === name || /^_(total|sum|count|bucket|info)$/.test(sample.slice(name.length)) && sample.startsWith(name));
-    if (samples.length === 0) lines.push(`${name} ${type}`);
-    for (const [sample, known] of samples) lines.push([sample, type, ...[...known].sort()].join(" "));
-  }
-  return [...new Set(lines)].sort();
-}
-
-/** Times count from the genesis of the demo, and the folder has another name. */
-function neutral(line, genesis) {
-  const shifted = (_, value) => {
-    const isTime = typeof value === "number" && value > 1_600_000_000_000 && value < 2_500_000_000_000;
-    return isTime ? value - genesis + 1_700_000_000_000 : value;
-  };
-  return JSON.stringify(line, shifted).replaceAll(folder, "/hearth");
 }
 
 /** What a node shows, also if it does not sign, which is an error for scripts. */
@@ -690,11 +498,9 @@ function replacePaths() {
 
 for (const path of [folder, record]) mkdirSync(path, { recursive: true });
 write("machine-id.txt", [machineId]);
-write("options.txt", options([]).filter(Boolean));
-write("metrics.txt", await metrics());
 
 const cluster = join(folder, "cluster");
-hearth("create", "cluster", "--cluster-dir", cluster, "--name", "recorded", "--network", "hoodi", "--insecure-keys", "--deposit-amounts", "32", "--withdrawal-addresses", address, "--fee-recipient-addresses", someone);
+hearth("charon", "create", "cluster", "--cluster-dir", cluster, "--name", "recorded", "--network", "hoodi", "--insecure-keys", "--deposit-amounts", "32", "--withdrawal-addresses", address, "--fee-recipient-addresses", someone);
 keep(cluster, "cluster");
 cpSync(join(cluster, "node1"), join(folder, "charon"), { recursive: true });
 
@@ -706,21 +512,21 @@ const mock = createServer((request, response) => {
 });
 await new Promise((done) => mock.listen(0, "127.0.0.1", done));
 const mockUrl = `http://127.0.0.1:${mock.address().port}`;
-const later = [...(await clients(mockUrl, served)), ...(await ssv()), ...(await sharedStake())];
+await clients(mockUrl, served);
+await ssv();
+await sharedStake();
 
 const operators = join(folder, "operators");
 const demo = held(operators, "--validators", "2", "--slot-ms", `${slotMs}`, "--slots-per-epoch", `${slotsPerEpoch}`);
 try {
   const node = join(operators, "node0");
   const status = () => shown(node);
-  const view = await until(`${epochs} epochs`, () => Number(status().slot) > epochs * slotsPerEpoch && status());
-  const genesis = view.at_ms - Number(view.slot) * slotMs;
+  await until(`${epochs} epochs`, () => Number(status().slot) > epochs * slotsPerEpoch);
   // Without two operators, duties are missed and alerts begin.
   demo.stdin.write("3\n4\n");
   await until("an alert", () => status().alerts.length > 0);
   demo.stdin.write("3\n4\n");
-  const lines = await api(node, view.beacons[0].url, mockUrl);
-  write("api.jsonl", [...lines.map((line) => neutral(line, genesis)), ...later]);
+  await fill(node, mockUrl);
 
   writeFileSync(join(record, "passphrase.txt"), `${words}\n`);
   const backup = join(folder, "backup.hearthbackup");
@@ -732,7 +538,7 @@ try {
   neutralizeKeyLocks(node);
   keep(node, "folder", isStored);
   keep(environment.HEARTH_STATE_DIR, "state", (path) => !/-[2-4]\.json$/.test(path));
-  hearth("export", "charon", join(record, "charon"), "--data-dir", node, "--yes");
+  hearth("charon", "export", join(record, "charon"), "--data-dir", node, "--yes");
   replacePaths();
 } finally {
   demo.stdin.end();

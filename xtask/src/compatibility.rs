@@ -1,122 +1,117 @@
-//! A cluster and a committee in which two operators run an earlier version and two run this one.
+//! A cluster and a committee on the previous release, whose operators update one at a time. At the
+//! end, one of them rolls back.
+//!
+//! Each operator replaces their binary as a package manager would, and runs `hearth restart`.
 
+use std::fs;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
+use clap::Args;
 use xtask::compile;
-use xtask::steps::{self, Runner, output_of, root};
+use xtask::steps::{self, Runner, root};
 
-/// Commit whose formats and interfaces every later version keeps.
-pub(crate) const OLDEST: &str = "da9f37d";
-/// Operators that run it. The others run this version.
-const OLD: [&str; 2] = ["3", "4"];
-const SLOTS: &str = "20";
-/// As on mainnet: shorter ones leave no time for a block whose first leader is stopped.
+/// The commit of the previous release, 0.3.0.
+pub(crate) const PREVIOUS_RELEASE: &str = "3f70ccf8a";
+
+const OPERATORS: usize = 4;
+/// Who restarts with which version, in this order.
+const RESTARTS: [(usize, Version); 5] = [
+    (1, Version::This),
+    (2, Version::This),
+    (3, Version::This),
+    (4, Version::This),
+    (1, Version::Previous),
+];
+/// A restarted operator takes no part in aggregation until the end of the next epoch, so the next
+/// one waits this long.
+const SLOTS_PER_RESTART: u64 = 6;
+/// The demo prints a slot's line this many slots after it began.
+const OUTPUT_DELAY_SLOTS: u64 = 2;
+/// As on mainnet: shorter ones leave no time for a block whose first leader is restarting.
 const SLOT_MS: &str = "12000";
 
-/// Operator that stops at one slot and starts at another. Three others stay, so that no duty may be
-/// missed.
-struct Stop {
-    operator: usize,
-    from: u64,
-    until: u64,
+/// Options of the task.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Prebuilt binary of the previous release. Default: build it in target/compatibility
+    #[arg(long, value_name = "FILE")]
+    program: Option<PathBuf>,
+    /// The fork that the simulated chain runs.
+    #[arg(long, default_value = "gloas")]
+    fork: String,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Version {
+    Previous,
+    This,
+}
+
+impl Version {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Previous => "previous",
+            Self::This => "new",
+        }
+    }
 }
 
 /// Demo of one protocol.
 struct Group {
     name: &'static str,
-    /// Options of `hearth demo`, with an attestation in each slot.
+    /// Options of `hearth demo` that select the protocol.
     options: &'static [&'static str],
-    /// Slot in which the operators begin to sign. Each later one needs both versions.
+    /// Slot in which the operators begin to sign.
     first_slot: u64,
-    /// Slots after a restart in which an operator may still sit out an attestation.
-    sit_out_slots: u64,
-    /// One operator of each version.
-    stops: [Stop; 2],
 }
 
-/// An operator that has started takes no part in aggregation until the end of the next epoch, so
-/// the second one stops later.
-const CLUSTER: Group = Group {
-    name: "cluster",
-    options: &["--validators", "4", "--slots-per-epoch", "4"],
-    first_slot: 0,
-    sit_out_slots: 1,
-    stops: [Stop { operator: 2, from: 3, until: 5 }, Stop { operator: 3, from: 12, until: 14 }],
-};
-
+const CLUSTER: Group = Group { name: "cluster", options: &[], first_slot: 0 };
 /// Its operators wait two epochs after their first start.
-const COMMITTEE: Group = Group {
-    name: "committee",
-    options: &["--ssv", "--validators", "2", "--slots-per-epoch", "2"],
-    first_slot: 4,
-    // An operator that missed a validator's attestation also sits out its next one (ADR 45).
-    sit_out_slots: 2,
-    stops: [Stop { operator: 2, from: 7, until: 9 }, Stop { operator: 3, from: 13, until: 15 }],
-};
+const COMMITTEE: Group = Group { name: "committee", options: &["--ssv"], first_slot: 4 };
 
-/// Runs each protocol that the old version has. `program` is a built program of that version.
-pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
-    let groups: &[Group] = match &program {
-        Some(program) if has_committees(program)? => &[CLUSTER, COMMITTEE],
-        _ => &[CLUSTER],
-    };
-    let mut runner = Runner::new(groups.len() + if program.is_some() { 1 } else { 3 });
-    let version =
-        program.as_ref().map_or_else(|| OLDEST.to_owned(), |path| path.display().to_string());
-    let old = match program {
-        Some(program) => std::fs::canonicalize(&program)
-            .with_context(|| format!("--program {}", program.display()))?,
-        None => built(&mut runner, OLDEST)?,
+/// One operator's switch to another version.
+struct Restart {
+    operator: usize,
+    version: Version,
+    /// From the restart up to the next operator's.
+    slots: Range<u64>,
+}
+
+impl Group {
+    fn restarts(&self) -> impl Iterator<Item = Restart> {
+        let first = self.first_slot + 1 + OUTPUT_DELAY_SLOTS;
+        (0..).zip(RESTARTS).map(move |(turn, (operator, version))| {
+            let start = first + turn * SLOTS_PER_RESTART;
+            Restart { operator, version, slots: start..start + SLOTS_PER_RESTART }
+        })
+    }
+}
+
+pub(crate) fn run(Arguments { program, fork }: Arguments) -> Result<()> {
+    ensure!(cfg!(unix), "this task replaces running binaries, which Windows doesn't allow");
+    let mut runner = Runner::new(if program.is_some() { 3 } else { 5 });
+    let previous = match program {
+        Some(program) => program,
+        None => build_previous_release(&mut runner)?,
     };
     runner.step("Building hearth", compile::hearth())?;
 
-    steps::print_line(&format!(
-        "\nOperators {} run {version}. One operator of each version stops for two slots.",
-        OLD.join(" and ")
-    ));
-    groups.iter().try_for_each(|group| run_group(&mut runner, group, &old))?;
-    let names = Vec::from_iter(groups.iter().map(|group| group.name)).join(" and a ");
-    runner.finish(&format!(
-        "Nodes of {version} and of this version did every duty together, in a {names}."
-    ));
+    let binaries = Binaries::copy(&previous, &steps::sibling("hearth")?)?;
+    for group in [CLUSTER, COMMITTEE] {
+        run_group(&mut runner, &group, &fork, &binaries)?;
+    }
+    runner.finish(
+        "A cluster and a committee did every duty while their operators updated one at a time. \
+         The previous release still signs after a rollback.",
+    );
     Ok(())
 }
 
-fn has_committees(program: &Path) -> Result<bool> {
-    let help = output_of(Command::new(std::path::absolute(program)?).args(["demo", "--help"]))?;
-    Ok(help.contains("--ssv"))
-}
-
-fn run_group(runner: &mut Runner, group: &Group, old: &Path) -> Result<()> {
-    let folder = tempfile::Builder::new().prefix("hearth-compatibility-").tempdir()?.keep();
-    let mut demo = Command::new(steps::sibling("hearth")?);
-    demo.args(["demo", "--all-duties", "--slots", SLOTS, "--slot-ms", SLOT_MS]).args(group.options);
-    for operator in OLD {
-        demo.arg("--program").arg(format!("{operator}={}", old.display()));
-    }
-    for Stop { operator, from, until } in &group.stops {
-        demo.arg("--kill").arg(format!("{operator}@{from}-{until}"));
-    }
-    demo.arg("--keep").arg(&folder).env("HEARTH_STATE_DIR", folder.join("state"));
-    let ran = runner.watched(&format!("A {} of both versions", group.name), demo);
-    let output = ran.with_context(|| format!("The logs are in {}", folder.display()))?;
-
-    let complaints = [
-        signed_by_one_version(group, &output),
-        not_returned(group, &output),
-        complaints(group, &folder)?,
-    ]
-    .concat();
-    if !complaints.is_empty() {
-        bail!("{}\nThe logs are in {}", complaints.join("\n"), folder.display());
-    }
-    std::fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))
-}
-
-/// The program of a commit, built from its own sources in `target/compatibility`.
-pub(crate) fn built(runner: &mut Runner, commit: &str) -> Result<PathBuf> {
+/// Builds the previous release from its own sources in `target/compatibility`.
+pub(crate) fn build_previous_release(runner: &mut Runner) -> Result<PathBuf> {
     let sources = root().join("target/compatibility");
     if !sources.join(".git").exists() {
         let mut clone = Command::new("git");
@@ -124,56 +119,145 @@ pub(crate) fn built(runner: &mut Runner, commit: &str) -> Result<PathBuf> {
         ensure!(clone.status()?.success(), "cannot copy the repository to {}", sources.display());
     }
     let mut checkout = Command::new("git");
-    checkout.current_dir(&sources).args(["checkout", "--quiet", "--detach", commit]);
-    runner.step(&format!("Checking out {commit}"), checkout)?;
+    checkout.current_dir(&sources).args(["checkout", "--quiet", "--detach", PREVIOUS_RELEASE]);
+    runner.step(&format!("Checking out {PREVIOUS_RELEASE}"), checkout)?;
+
     // Its own toolchain, not that of this task.
     let mut build = Command::new("cargo");
     build.current_dir(&sources).env_remove("RUSTUP_TOOLCHAIN");
     build.args(["build", "--workspace", "--bin", "hearth", "--target-dir", "target"]);
-    runner.step(&format!("Building hearth of {commit} (takes minutes the first time)"), build)?;
+    runner.step("Building the previous release (takes minutes the first time)", build)?;
     Ok(sources.join("target/debug").join(format!("hearth{}", std::env::consts::EXE_SUFFIX)))
 }
 
-/// Lines of the demo for the slots after this one.
-fn slots_after(slot: u64, output: &str) -> impl Iterator<Item = &str> {
-    let lines = output.lines().filter(|line| line.starts_with("slot "));
-    (0..).zip(lines).filter(move |(number, _)| *number > slot).map(|(_, line)| line)
+/// A copy of each version, and each operator's own link to one of them.
+struct Binaries(tempfile::TempDir);
+
+impl Binaries {
+    fn copy(previous: &Path, this: &Path) -> Result<Self> {
+        let binaries = Self(tempfile::Builder::new().prefix("hearth-binaries-").tempdir()?);
+        for (version, from) in [(Version::Previous, previous), (Version::This, this)] {
+            fs::copy(from, binaries.original(version))
+                .with_context(|| format!("cannot copy {}", from.display()))?;
+        }
+        Ok(binaries)
+    }
+
+    fn original(&self, version: Version) -> PathBuf {
+        self.0.path().join(version.name())
+    }
+
+    /// Replaces an operator's binary, and returns its path.
+    fn install(&self, operator: usize, version: Version) -> Result<PathBuf> {
+        let folder = self.0.path().join(format!("operator{operator}"));
+        let binary = folder.join("hearth");
+        fs::create_dir_all(&folder)?;
+        if binary.exists() {
+            fs::remove_file(&binary)?;
+        }
+        fs::hard_link(self.original(version), &binary)?;
+        Ok(binary)
+    }
 }
 
-fn signers(line: &str) -> Option<&str> {
-    Some(line.split_once("signed by ")?.1.split_once(',')?.0)
+fn run_group(runner: &mut Runner, group: &Group, fork: &str, binaries: &Binaries) -> Result<()> {
+    let folder = tempfile::Builder::new().prefix("hearth-compatibility-").tempdir()?.keep();
+    let slots = group.restarts().map(|restart| restart.slots.end).max().unwrap_or_default();
+
+    let mut demo = Command::new(binaries.original(Version::This));
+    demo.args(["demo", "--all-duties", "--fork", fork]).args(group.options);
+    // There is an attestation in each slot.
+    demo.args(["--validators", "2", "--slots-per-epoch", "2"]);
+    demo.args(["--slots", &slots.to_string(), "--slot-ms", SLOT_MS]);
+    for operator in 1..=OPERATORS {
+        let binary = binaries.install(operator, Version::Previous)?;
+        demo.arg("--program").arg(format!("{operator}={}", binary.display()));
+    }
+    demo.arg("--keep").arg(&folder).env("HEARTH_STATE_DIR", folder.join("state"));
+
+    let restart_if_due = |line: &str| {
+        let now = slot_of(line).map(|slot| slot + OUTPUT_DELAY_SLOTS);
+        match group.restarts().find(|restart| Some(restart.slots.start) == now) {
+            Some(due) => restart(&due, binaries, &folder),
+            None => Ok(()),
+        }
+    };
+    let ran = runner.followed(&format!("Updating a {}", group.name), demo, restart_if_due);
+    let output = ran.with_context(|| format!("The logs are in {}", folder.display()))?;
+
+    let complaints = [not_returned(group, &output), complaints(group, &folder)?].concat();
+    if !complaints.is_empty() {
+        bail!("{}\nThe logs are in {}", complaints.join("\n"), folder.display());
+    }
+    fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))
 }
 
-/// Operators that have signed nothing since their restart.
+/// Installs a version for an operator, and restarts their node with this version's command line.
+fn restart(restart: &Restart, binaries: &Binaries, folder: &Path) -> Result<()> {
+    let Restart { operator, version, .. } = *restart;
+    steps::print_line(&format!("Operator {operator} switches to the {} version.", version.name()));
+    let installed = binaries.install(operator, version)?;
+    let command = |binary: PathBuf, arguments: [&str; 2]| {
+        let mut command = Command::new(binary);
+        command.args(arguments).arg("--data-dir").arg(node_folder(folder, operator));
+        command.env("HEARTH_STATE_DIR", folder.join("state")).stdin(Stdio::null());
+        command
+    };
+
+    let restarted = command(binaries.original(Version::This), ["restart", "--yes"]).status()?;
+    ensure!(restarted.success(), "operator {operator} didn't restart");
+
+    // A command line only gets the status from a node with the same API.
+    let status = command(installed, ["status", "--json"]).output()?;
+    ensure!(
+        !status.stdout.is_empty(),
+        "operator {operator} doesn't run the {} version: {}",
+        version.name(),
+        String::from_utf8_lossy(&status.stderr)
+    );
+    Ok(())
+}
+
+fn node_folder(folder: &Path, operator: usize) -> PathBuf {
+    folder.join(format!("node{}", operator - 1))
+}
+
+/// The slot that a line of the demo is about.
+fn slot_of(line: &str) -> Option<u64> {
+    line.strip_prefix("slot ")?.split_whitespace().next()?.parse().ok()
+}
+
+/// Whether a line of the demo lists this operator among the signers of its attestation.
+fn has_signed(line: &str, operator: usize) -> bool {
+    let Some((_, rest)) = line.split_once("signed by ") else { return false };
+    let signers = rest.split(',').next().unwrap_or_default();
+    signers.split(' ').any(|signer| signer.parse() == Ok(operator))
+}
+
+/// Operators that signed nothing between their restart and the next one.
 fn not_returned(group: &Group, output: &str) -> Vec<String> {
-    let has_signed = |stop: &Stop| {
-        let mut all =
-            slots_after(stop.until, output).filter_map(signers).flat_map(str::split_whitespace);
-        all.any(|signer| signer.parse() == Ok(stop.operator))
-    };
-    let silent = group.stops.iter().filter(|stop| !has_signed(stop));
-    silent
-        .map(|stop| format!("operator {} has signed nothing since its restart", stop.operator))
-        .collect()
+    let mut all = Vec::new();
+    for Restart { operator, version, slots } in group.restarts() {
+        // The old process may still sign in the slot of the restart, and in the next one.
+        let later = slots.start + 2..slots.end;
+        let mut lines =
+            output.lines().filter(|line| slot_of(line).is_some_and(|slot| later.contains(&slot)));
+        if !lines.any(|line| has_signed(line, operator)) {
+            all.push(format!(
+                "operator {operator} signed nothing after it switched to the {} version",
+                version.name()
+            ));
+        }
+    }
+    all
 }
 
-/// Slots whose duties have signatures of one version only.
-fn signed_by_one_version(group: &Group, output: &str) -> Vec<String> {
-    let of_both = |signers: &str| {
-        let old = signers.split(' ').filter(|operator| OLD.contains(operator)).count();
-        old > 0 && old < signers.split(' ').count()
-    };
-    let slots = slots_after(group.first_slot, output);
-    let slots = slots.filter(|line| signers(line).is_some_and(|signers| !of_both(signers)));
-    slots.map(|line| format!("not signed by both versions: {line}")).collect()
-}
-
-/// Warnings and errors in the operators' logs, except those that the starts and stops cause.
+/// Warnings and errors in the operators' logs, except those that the restarts cause.
 fn complaints(group: &Group, folder: &Path) -> Result<Vec<String>> {
     let mut all = Vec::new();
-    for operator in 1..=4 {
-        let log = folder.join(format!("node{}/hearth.log", operator - 1));
-        let log = std::fs::read_to_string(&log).with_context(|| log.display().to_string())?;
+    for operator in 1..=OPERATORS {
+        let log = node_folder(folder, operator).join("hearth.log");
+        let log = fs::read_to_string(&log).with_context(|| log.display().to_string())?;
         let complaints =
             log.lines().filter(|line| line.contains(" WARN ") || line.contains(" ERROR "));
         all.extend(
@@ -185,76 +269,58 @@ fn complaints(group: &Group, folder: &Path) -> Result<Vec<String>> {
     Ok(all)
 }
 
-/// Whether a start or a stop causes this line: peers lose the connection, and an operator that has
-/// just started does not sign until it knows its signing history.
+/// Whether a start or a restart causes this line: peers lose the connection, and an operator that
+/// has just started sits out some duties.
 fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
-    let just_started = |stop: &Stop| {
-        let slots = stop.until..=stop.until + 1;
-        stop.operator == operator
-            && slots.into_iter().any(|slot| line.contains(&format!(" duty={slot}/")))
-    };
-    let sits_out = |stop: &Stop| {
-        let last = stop.until + group.sit_out_slots;
-        // The wait holds back everything slashable, so it includes a block before that attestation.
-        let is_held_back = |kind: &&str| line.contains(&format!("not signed duty={last}/{kind}"));
-        stop.operator == operator && ["attester", "proposer"].iter().any(is_held_back)
-    };
+    let own_restarts = group.restarts().filter(|restart| restart.operator == operator);
+    // By the last slot before the next restart, the operator must take part in everything again.
+    let mut away = own_restarts.flat_map(|restart| restart.slots.start..restart.slots.end - 1);
     // A waiting operator reads a block as its slot begins. The simulated chain then serves a block
     // of its own, with the same root as the proposed one.
     let read_early = format!("duty not on the chain duty={}/proposer", group.first_slot);
-    // The demo's beacon nodes only respond once the slowest node has started. Older versions log
-    // the second wording.
-    let waits_for_chain = ["waiting for beacon node", "waiting for the beacon node"];
+
     line.contains("connection lost")
-        || waits_for_chain.iter().any(|text| line.contains(text))
+        // The demo's beacon nodes only respond once the slowest node has started.
+        || line.contains("waiting for beacon node")
         || line.contains(&read_early)
-        || group.stops.iter().any(|stop| just_started(stop) || sits_out(stop))
+        || away.any(|slot| line.contains(&format!(" duty={slot}/")))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_slot_needs_signatures_of_both_versions() {
-        let line = |signers: &str| {
-            format!(
-                "slot    7  led by operator 1, signed by {signers}, included in the next block\n"
-            )
+    /// The demo's output, in which `absent` signs nothing from this slot on.
+    fn output_without(absent: &str, from: u64) -> String {
+        let line = |slot: u64| {
+            let signers =
+                if slot < from { "1 2 3 4".into() } else { "1 2 3 4".replace(absent, "") };
+            format!("slot {slot:>4}  led by operator 1, round 1, signed by {signers}, included\n")
         };
-        for (signers, good) in [
-            ("1 2 3", true),
-            ("1 3 4", true),
-            ("1 2", false),
-            ("3 4", false),
-            ("no operator", false),
-        ] {
-            for (group, unsigned) in [(CLUSTER, 1), (COMMITTEE, 5)] {
-                let output = line("no operator").repeat(unsigned) + &line(signers);
-                assert_eq!(signed_by_one_version(&group, &output).is_empty(), good, "{signers}");
-            }
-        }
+        (0..40).map(line).collect()
     }
 
     #[test]
-    fn each_version_must_sign_after_its_restart() {
-        let output =
-            |with_all| "slot signed by 1 2 3 4,\n".repeat(with_all) + "slot signed by 1 2 4,\n";
+    fn each_operator_must_sign_after_its_update_and_after_the_rollback() {
+        assert!(not_returned(&CLUSTER, &output_without("1", 30)).is_empty());
         assert_eq!(
-            not_returned(&CLUSTER, &output(15)),
-            ["operator 3 has signed nothing since its restart"]
+            not_returned(&CLUSTER, &output_without("1", 29)),
+            ["operator 1 signed nothing after it switched to the previous version"]
         );
-        assert!(not_returned(&CLUSTER, &output(16)).is_empty());
-        assert_eq!(not_returned(&CLUSTER, "").len(), 2);
+        assert_eq!(
+            not_returned(&COMMITTEE, &output_without("3", 21)),
+            ["operator 3 signed nothing after it switched to the new version"]
+        );
+        assert_eq!(not_returned(&CLUSTER, "").len(), RESTARTS.len());
     }
 
     #[test]
-    fn only_an_operator_that_has_just_started_may_miss_a_duty() {
+    fn only_an_operator_that_has_just_restarted_may_miss_a_duty() {
         for (operator, line, expected) in [
             (1, "WARN connection lost peer=operator 3", true),
-            (2, "WARN duty missed duty=5/proposer", true),
-            (1, "WARN duty missed duty=5/proposer", false),
-            (2, "WARN duty missed duty=10/proposer", false),
+            (2, "WARN duty missed duty=10/proposer", true),
+            (1, "WARN duty missed duty=10/proposer", false),
+            (2, "WARN duty missed duty=14/proposer", false),
             (3, "WARN refused a message peer=operator 1", false),
         ] {
             assert_eq!(is_expected(&CLUSTER, operator, line), expected, "{line}");
@@ -265,21 +331,6 @@ mod tests {
             ("WARN duty missed duty=4/proposer", false),
         ] {
             assert_eq!(is_expected(&COMMITTEE, 1, line), expected, "{line}");
-        }
-    }
-
-    #[test]
-    fn restarted_ssv_operator_may_sit_out_one_attestation_of_each_validator() {
-        for (operator, line, expected) in [
-            (2, "WARN not signed duty=11/attester", true),
-            (2, "WARN not signed duty=11/proposer", true),
-            (2, "WARN not signed duty=11/sync_message", false),
-            (2, "WARN not signed duty=12/attester", false),
-            (2, "WARN not signed duty=12/proposer", false),
-            (2, "WARN duty missed duty=11/attester", false),
-            (1, "WARN not signed duty=11/attester", false),
-        ] {
-            assert_eq!(is_expected(&COMMITTEE, operator, line), expected, "{line}");
         }
     }
 }

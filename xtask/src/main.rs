@@ -175,16 +175,11 @@ enum Task {
     Catalogue(Passed),
     /// Save screenshots of all screens in both themes to ui/screens.
     Screens,
-    /// Run a cluster with two nodes of the oldest compatible version and two of this one.
+    /// Update a cluster and a committee from the previous release, one operator at a time.
     ///
-    /// One node of each version stops and restarts. Every duty must succeed, with no problems in
-    /// the logs. If the version given with --program supports SSV committees, one of those runs
-    /// too.
-    Compatibility {
-        /// Prebuilt binary of the old version. Default: build it in target/compatibility
-        #[arg(long, value_name = "FILE")]
-        program: Option<std::path::PathBuf>,
-    },
+    /// One operator then rolls back, and must sign again. Every duty must succeed, with no problems
+    /// in the logs. This takes 15 minutes, and needs Linux or macOS.
+    Compatibility(compatibility::Arguments),
     /// Update the nodes of a running cluster to another version, one after the other. Needs Linux.
     ///
     /// They download it from a release server that this task starts. Every duty must succeed.
@@ -254,7 +249,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Arm64(arguments) => arm64::run(arguments),
         Task::System(arguments) => system::run(arguments),
         Task::Screens => window::screens(),
-        Task::Compatibility { program } => compatibility::run(program),
+        Task::Compatibility(arguments) => compatibility::run(arguments),
         #[cfg(target_os = "linux")]
         Task::UpdateDemo => update_demo::run(),
         #[cfg(not(target_os = "linux"))]

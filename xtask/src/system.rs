@@ -11,12 +11,11 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 use xtask::steps::{Runner, output_of, root, target_folder};
 
-use crate::compatibility;
+use crate::compatibility::{PREVIOUS_RELEASE, build_previous_release};
 use debian::Debian;
 
-/// Commit whose installations an upgrade must keep.
-pub(crate) const OLD: &str = "c73fb448";
-/// Its files in `installers/linux` that take part in an upgrade, with their places in a package.
+/// The files in `installers/linux` that take part in an upgrade from the previous release, with
+/// their places in a package.
 const OLD_FILES: [(&str, &str); 7] = [
     ("hearth@.service", "usr/lib/systemd/system/hearth@.service"),
     ("hearth-clients@.service", "usr/lib/systemd/system/hearth-clients@.service"),
@@ -36,7 +35,7 @@ pub(crate) struct Arguments {
     /// Built package. Default: build one of development builds
     #[arg(long, value_name = "FILE")]
     package: Option<PathBuf>,
-    /// Built program of c73fb448. Default: build it in target/compatibility
+    /// Built program of the previous release. Default: build it in target/compatibility
     #[arg(long, value_name = "FILE")]
     old_program: Option<PathBuf>,
     /// Folder of the system, which stays for the next run. Default: target/system
@@ -52,7 +51,7 @@ pub(crate) fn run(Arguments { tools, package, old_program, dir }: Arguments) -> 
     let builds = usize::from(package.is_none()) + 2 * usize::from(old_program.is_none());
     let mut runner = Runner::new(builds + 1 + scenario::STEPS.len());
     let package = package.map_or_else(|| build_package(&mut runner), Ok)?;
-    let old_program = old_program.map_or_else(|| compatibility::built(&mut runner, OLD), Ok)?;
+    let old_program = old_program.map_or_else(|| build_previous_release(&mut runner), Ok)?;
 
     let folder = std::path::absolute(dir.unwrap_or_else(|| target_folder().join("system")))?;
     let packages = folder.join("packages");
@@ -77,8 +76,8 @@ fn build_package(runner: &mut Runner) -> Result<PathBuf> {
     Ok(target_folder().join("packages").join(name))
 }
 
-/// Writes a copy of the package with the program, units and scripts of the old commit. That saves a
-/// build of its app.
+/// Writes a copy of the package with the program, units and scripts of the previous release. That
+/// saves a build of its app.
 fn pack_old(package: &Path, program: &Path, to: &Path) -> Result<()> {
     let place = tempfile::tempdir()?;
     let stage = place.path().join("package");
@@ -86,7 +85,7 @@ fn pack_old(package: &Path, program: &Path, to: &Path) -> Result<()> {
 
     copy(program, &stage.join("usr/bin/hearth"))?;
     for (name, path) in OLD_FILES {
-        let file = format!("{OLD}:installers/linux/{name}");
+        let file = format!("{PREVIOUS_RELEASE}:installers/linux/{name}");
         fs::write(
             stage.join(path),
             output_of(Command::new("git").current_dir(root()).args(["show", &file]))?,

@@ -1,11 +1,14 @@
 //! Files of an app that manages a node on a server.
 
 use hearth_api::error::UiError;
-use hearth_wallet::{Ask, PlanSource, SharedReview};
+use hearth_api::shared_stake::{PrepareSharedReply, SharedTransfer};
+use hearth_api::sheet::TransactionSheet;
+use hearth_types::{MemberIndex, Root, Wei};
+use hearth_wallet::{Ask, PlanSource, Reviewer};
 use serde_json::{Value, json};
 
+use super::shared_stake::{STATE, cluster_folder, load_and_save, read_json};
 use super::{APP_PAYMENT, copy, recorded, text_of};
-use crate::last_reply_in;
 
 #[cfg(target_os = "linux")]
 #[test]
@@ -19,12 +22,11 @@ async fn recorded_plan_is_still_confirmed_and_remembers_the_payment() {
     let folder = tempfile::tempdir().unwrap();
     copy(&recorded("app"), folder.path());
     let source = PlanSource::Confirmed(folder.path().join("shared-plans.json"));
-    let review = SharedReview::default();
+    let (view, _) = load_and_save(&read_json(&cluster_folder(), STATE)).await;
+    let server = Server { view };
+    let reviewer = Reviewer::default();
     let run = async |command, request| {
-        review
-            .handle_command(&RecordedServer, &source, command, request, |_, reply| Ok(reply))
-            .await
-            .unwrap()
+        reviewer.forward(&server, &source, command, request).await.unwrap()
     };
     let stored: Value = serde_json::from_str(&text_of("app/shared-plans.json")).unwrap();
     let cluster = stored.as_object().unwrap().keys().next().unwrap();
@@ -43,11 +45,35 @@ async fn recorded_plan_is_still_confirmed_and_remembers_the_payment() {
     );
 }
 
-struct RecordedServer;
+/// A node that shows the recorded stake, and offers its member another payment.
+struct Server {
+    view: Value,
+}
 
-impl Ask for RecordedServer {
-    async fn ask(&self, command: &str, request: Value) -> Result<Value, UiError> {
-        let matches = |call: &Value| call["command"] == command && call["request"] == request;
-        Ok(last_reply_in(&text_of("api.jsonl"), matches))
+impl Ask for Server {
+    async fn ask(&self, command: &str, _request: Value) -> Result<Value, UiError> {
+        if command == "shared_stake" {
+            return Ok(self.view.clone());
+        }
+
+        let payment = SharedTransfer {
+            position: MemberIndex::new(0),
+            name: "Sam".into(),
+            to: self.view["safe"].as_str().unwrap().into(),
+            amount_wei: Wei::ETH,
+            reserved: false,
+        };
+        Ok(json!(PrepareSharedReply {
+            sheet: TransactionSheet::default(),
+            transfers: vec![payment],
+            asks: None,
+            proposal: None,
+            domain_hash: None,
+            message_hash: None,
+            hash: Root::new([1; 32]),
+            transaction: None,
+            message: None,
+            fee_wei: None,
+        }))
     }
 }

@@ -32,7 +32,6 @@ use serde_json::{Value, json};
 
 use super::stake::Alone;
 use super::{copy, lost, recorded, text_of};
-use crate::last_reply_in;
 use crate::sealed::seal_for_this_computer;
 
 pub(super) const STATE: &str = "shared-stake-state.json";
@@ -44,17 +43,8 @@ async fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() 
     let stored = read_json(&cluster_folder(), STATE);
     let (shown, written) = load_and_save(&stored).await;
 
-    let old = last_reply_in(&text_of("api.jsonl"), |call| call["command"] == "shared_stake");
     assert_eq!(shown["step"], "deposit", "{shown}");
-    for field in ["plan", "safe", "validator", "threshold"] {
-        assert_eq!(shown[field], old[field], "{shown}");
-    }
-    for member in 0..4 {
-        assert_eq!(
-            shown["members"][member]["reserve"],
-            old["members"][member]["reserve"].as_str().unwrap()
-        );
-    }
+    assert_eq!(lost(&read_json(&recorded("shared"), "shown.json"), &shown, "view"), None);
     assert_eq!(lost(&stored, &written, "state"), None);
 }
 

@@ -11,11 +11,8 @@ use xtask::steps::succeeds;
 
 use super::outcome::Evidence;
 use super::programs::Finder;
-use crate::{arm64, compatibility, cross_check, realchain, system, windows};
-
-/// Commits whose nodes run next to those of this one.
-const EARLIER: [&str; 5] =
-    [compatibility::OLDEST, system::OLD, "e66b7b3d3", "6d13e7186", "388754afb"];
+use crate::compatibility::PREVIOUS_RELEASE;
+use crate::{arm64, cross_check, realchain, windows};
 
 /// Parts in `tests/external/interop`: name, start of the tests' names, variable, and its program.
 const INTEROP: [(&str, &str, &str, &str); 8] = [
@@ -118,11 +115,9 @@ impl Part {
 /// `links`: folder in which a running part finds its programs.
 pub(super) fn all(finder: &Finder, links: &Path) -> Vec<Part> {
     let root = has_root();
-    let mut parts = Vec::from_iter(EARLIER.map(|commit| {
-        let program = format!("hearth-{commit}");
-        let part = Part::new(&format!("earlier-{commit}"), "compatibility --program");
-        part.argument(&links.join(&program)).needs(finder, [program.as_str()])
-    }));
+    let old = format!("hearth-{PREVIOUS_RELEASE}");
+    let update = Part::new("previous-release", "compatibility --program");
+    let mut parts = vec![update.argument(&links.join(&old)).needs(finder, [old.as_str()])];
     parts.extend(on_the_chain(finder, links).into_iter().map(|part| part.only_if(&root)));
     parts.extend(external(finder));
 
@@ -131,7 +126,6 @@ pub(super) fn all(finder: &Finder, links: &Path) -> Vec<Part> {
     let mixed = mixed.needs(finder, realchain::PROGRAMS).needs(finder, ["ssvnode"]).only_if(&root);
     parts.push(Part { evidence: Evidence::Figures, ..mixed });
 
-    let old = format!("hearth-{}", system::OLD);
     let debian = Part::new("debian", "system --old-program").argument(&links.join(&old));
     let debian = debian.needs(finder, [old.as_str()]).needs_in(
         "HEARTH_SYSTEM_TOOLS",

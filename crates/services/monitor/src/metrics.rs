@@ -93,8 +93,6 @@ mod tests {
         assert!(matches!(shown[..], [one] if one.ends_with("} 1")), "{shown:?}");
     }
 
-    /// Dashboards of users have its name. No demo has this metric, so `tests/recorded/metrics.txt`
-    /// lacks it.
     #[test]
     fn withheld_proposals_are_counted_by_their_leader() {
         let mut registered = MetricsRegistry::default();
