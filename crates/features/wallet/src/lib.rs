@@ -12,7 +12,8 @@
 //! order          whether that is what the user asked for
 //! review         applies both checks to every transaction in a node's reply
 //! shared         the same for a shared stake, against the app's own copy of the plan
-//! reviewer       sends the app's commands to a node, and passes each reply through those two
+//! command        a parsed command from the app's UI
+//! reviewer       sends each command to a node, and passes the reply through those two reviews
 //! page           the one-time page for a browser wallet
 //! file, safe     files for other wallets, and for Safe's Transaction Builder
 //! error          why a transaction didn't reach a wallet
@@ -21,7 +22,7 @@
 //! Invariants:
 //! - After the [`Reviewer`], a node's reply contains only known calls to known contracts, and their
 //!   descriptions come from this crate.
-//! - After a [`SharedReview`], a transaction or a Safe message fits the app's copy of the plan, the
+//! - For a shared stake, a transaction or a Safe message also fits the app's copy of the plan, the
 //!   request and the confirmation dialog (`sheet` in the code).
 //! - A [`WalletPage`] lets a wallet receive its transaction at most once, and returns only a
 //!   verified signature.
@@ -31,6 +32,7 @@
 //! - If a function returns an error, the transaction hasn't reached any wallet or file.
 
 mod call;
+mod command;
 mod decode;
 mod error;
 mod file;
@@ -43,12 +45,13 @@ mod safe;
 mod shared;
 
 pub use call::Call;
+pub use command::Ask;
 pub use error::WalletError;
 pub use file::{FileForm, write_new};
 pub use message::Message;
 pub use page::{PageRequest, WalletPage};
 pub use reviewer::Reviewer;
-pub use shared::{Ask, PlanSource, SharedReview};
+pub use shared::PlanSource;
 
 #[cfg(test)]
 hearth_testkit::temporary_home!();

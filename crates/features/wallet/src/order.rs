@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use hearth_api::commands::{CommitteeRequest, Request, SsvOperatorRequest, SsvStartRequest};
+use hearth_api::ssv::SsvTask;
 use hearth_api::ssv_changes::SsvChange;
 use hearth_api::ssv_operator::OperatorChange;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
@@ -17,9 +19,10 @@ use crate::decode::{BLOCKS_A_YEAR, Effect, SsvCall};
 const FEE_STEP_WEI: u128 = 100_000;
 
 /// What the user asked the node to do.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) enum Order {
     /// A request whose reply shouldn't contain any transaction.
+    #[default]
     Nothing,
     /// A deposit, withdrawal, forced exit or consolidation.
     Stake(Box<PrepareStakeRequest>),
@@ -35,6 +38,31 @@ pub(crate) enum Order {
 }
 
 impl Order {
+    /// Works out which transaction a request asks for.
+    pub(crate) fn of(request: &Request) -> Self {
+        match request {
+            Request::PrepareStake(request) => Self::Stake(Box::new(request.clone())),
+            Request::SsvOperator(SsvOperatorRequest::Prepare { change }) => {
+                Self::Operator(change.clone())
+            }
+            Request::SsvStart(SsvStartRequest {
+                task: SsvTask::Prepare { subject, operators, change, .. },
+                ..
+            }) => Self::Validators {
+                subject: subject.clone(),
+                operators: operators.clone(),
+                change: change.clone(),
+            },
+            // The UI only sends `days` (how long the SSV balance must last) for a registration. The
+            // checklist's other steps cost nothing but gas.
+            Request::Committee(CommitteeRequest::Prepare { days }) => match days {
+                Some(_) => Self::Registration(Vec::new()),
+                None => Self::GasOnlyStep,
+            },
+            _ => Self::Nothing,
+        }
+    }
+
     /// Whether a call, which has been decoded to `effect`, does what this order asks for.
     pub(crate) fn is_fulfilled_by(&self, call: &Call, effect: &Effect) -> bool {
         match (self, effect) {

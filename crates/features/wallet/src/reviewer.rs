@@ -5,18 +5,19 @@
 use std::collections::VecDeque;
 use std::sync::Mutex;
 
-use hearth_api::commands::{CommitteeRequest, Request, SsvOperatorRequest, SsvStartRequest};
+use hearth_api::commands::Request;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::message::Role;
-use hearth_api::ssv::{SsvTask, SsvTaskKind};
+use hearth_api::ssv::{SsvFailure, SsvReply, SsvTaskKind};
 use hearth_api::wallet::{SafeMessage, Transaction};
 use hearth_text::text;
-use serde::Deserialize;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use crate::command::{Ask, Command, parse_reply};
 use crate::order::Order;
 use crate::review::{Reviewed, review};
-use crate::shared::{Ask, PlanSource, SharedReview, lock, parse};
+use crate::shared::{PlanSource, SharedReview, forward_change, lock, refuse_bypass_of_safe};
 
 /// How many reviewed transactions to remember. The oldest is dropped first.
 const MAX_TRANSACTIONS: usize = 50;
@@ -31,32 +32,37 @@ pub struct Reviewer {
     shared_stake_review: SharedReview,
     /// The change to SSV validators that the UI last asked for. The node prepares it in a
     /// background task, so its transaction arrives in a later reply.
-    last_ssv_order: Mutex<Option<Order>>,
+    last_ssv_order: Mutex<Order>,
 }
 
 impl Reviewer {
-    /// Sends a command to a node, and returns the reviewed reply for the UI.
+    /// Sends a command to a node, and returns the reviewed reply for the UI. A command that can't
+    /// be parsed never reaches the node.
     pub async fn forward(
         &self,
         node: &impl Ask,
         plans: &PlanSource,
-        command: &str,
+        name: &str,
         request: Value,
     ) -> Result<Value, UiError> {
-        let is_action =
-            Request::read(Role::Window, command, request.clone()).is_ok_and(|parsed| parsed.acts());
-        self.record_ssv_order(command, &request);
+        // These two are about the app's own copy of a plan, so they aren't in the node's API.
+        let shared = &self.shared_stake_review;
+        match (name, plans) {
+            ("app_shared_plan", _) => {
+                return shared.plan_summary(node, plans, parse_request(&request)?).await;
+            }
+            ("app_confirm_plan", PlanSource::Confirmed(file)) => {
+                shared.confirm_plan(file, &parse_request(&request)?)?;
+                return shared.plan_summary(node, plans, parse_request(&request)?).await;
+            }
+            _ => {}
+        }
 
-        let review_reply = |request, reply| self.review_reply(command, request, reply);
-        let result = self
-            .shared_stake_review
-            .handle_command(node, plans, command, request, review_reply)
-            .await;
-
-        match result {
+        let command = Command::parse(name, request)?;
+        match self.send_and_review(node, plans, &command).await {
             // A node finishes an action even if its reply can't be delivered or read.
             Err(error)
-                if is_action
+                if command.request().acts()
                     && matches!(error.code, ErrorCode::ConnectionLost | ErrorCode::TooMuch) =>
             {
                 Err(UiError { stake: text!("error.mayHaveActed"), ..error })
@@ -83,77 +89,77 @@ impl Reviewer {
             .any(|known| known.transaction == *transaction && known.needs_page)
     }
 
-    /// If this request starts an SSV task, records the change that it asks for. This happens before
-    /// the node gets the request, because the node controls the order of its replies.
-    fn record_ssv_order(&self, command: &str, request: &Value) {
-        if command != "ssv_start" {
-            return;
-        }
-
-        let task = SsvStartRequest::deserialize(request).map(|request| request.task);
-        *lock(&self.last_ssv_order) = match task {
-            Ok(SsvTask::Prepare { subject, operators, change, .. }) => {
-                Some(Order::Validators { subject, operators, change })
+    async fn send_and_review(
+        &self,
+        node: &impl Ask,
+        plans: &PlanSource,
+        command: &Command<'_>,
+    ) -> Result<Value, UiError> {
+        let order = Order::of(command.request());
+        match (command.request(), plans) {
+            (Request::PrepareShared(request), _) => {
+                self.shared_stake_review.prepare(node, plans, command, request).await
             }
-            _ => None,
-        };
-    }
-
-    /// Works out what the request asked for, and reviews the transactions in the node's reply
-    /// against that. Returns the reply for the UI.
-    fn review_reply(&self, command: &str, request: Value, reply: Value) -> Result<Value, UiError> {
-        let order = match command {
-            "ssv" | "ssv_start" | "ssv_stop" | "ssv_follow" => return self.review_tasks(reply),
-            "prepare_stake" => Order::Stake(parse(&request)?),
-            "ssv_operator" => match parse(&request) {
-                Ok(SsvOperatorRequest::Prepare { change }) => Order::Operator(change),
-                _ => Order::Nothing,
-            },
-            // The UI only sends `days` (how long the SSV balance must last) for a registration. The
-            // checklist's other steps cost nothing but gas. An empty list allows any operators.
-            "committee" => match parse(&request) {
-                Ok(CommitteeRequest::Prepare { days: Some(_) }) => Order::Registration(Vec::new()),
-                Ok(CommitteeRequest::Prepare { days: None }) => Order::GasOnlyStep,
-                _ => Order::Nothing,
-            },
-            _ => Order::Nothing,
-        };
-        self.review_and_remember(reply, &order)
+            (Request::ChangeShared(request), PlanSource::Confirmed(file)) => {
+                let reply = forward_change(node, file, command, request).await?;
+                self.review_and_remember(reply, &order)
+            }
+            (Request::PrepareStake(request), PlanSource::Confirmed(file)) => {
+                let reply = command.send(node).await?;
+                refuse_bypass_of_safe(file, request, &reply)?;
+                self.review_and_remember(reply, &order)
+            }
+            (Request::SsvStart(_), _) => {
+                // This comes first, because the node controls the order of its replies.
+                *lock(&self.last_ssv_order) = order;
+                self.review_tasks(&command.send(node).await?)
+            }
+            (Request::Ssv(_) | Request::SsvStop(_) | Request::SsvFollow(_), _) => {
+                self.review_tasks(&command.send(node).await?)
+            }
+            _ => self.review_and_remember(command.send(node).await?, &order),
+        }
     }
 
     /// Reviews a reply about SSV tasks.
-    ///
-    /// Even an honest node may still hold a change that was prepared for an earlier session of the
-    /// app. So a change that nobody asked for is dropped, instead of failing the whole reply.
-    fn review_tasks(&self, mut reply: Value) -> Result<Value, UiError> {
-        let prepared = reply.as_object_mut().and_then(|fields| fields.remove("prepared"));
+    fn review_tasks(&self, reply: &Value) -> Result<Value, UiError> {
+        let mut reply: SsvReply = parse_reply(reply)?;
+        let prepared = reply.prepared.take();
 
         // Any other transaction in the reply may only be a registration, with the operators that
         // the reply itself lists.
-        let shown_operators = reply
-            .pointer("/checked/shares/operators")
-            .and_then(|numbers| Vec::deserialize(numbers).ok());
-        let registration = match shown_operators {
-            Some(operators) if !operators.is_empty() => Order::Registration(operators),
+        let registration = match &reply.checked {
+            Some(checked) if !checked.shares.operators.is_empty() => {
+                Order::Registration(checked.shares.operators.clone())
+            }
             _ => Order::Nothing,
         };
-        let mut reply = self.review_and_remember(reply, &registration)?;
+        let mut reply = self.review_parsed(&reply, &registration)?;
 
         // The prepared change must match the task that the UI last started.
         let order = lock(&self.last_ssv_order).clone();
-        if let (Some(prepared), Some(order), Some(fields)) =
-            (prepared, order, reply.as_object_mut())
-        {
-            // Show a refused change as a failed task, so that the rest of the reply still arrives.
-            match self.review_and_remember(prepared, &order) {
-                Ok(prepared) => fields.insert("prepared".into(), prepared),
-                Err(error) => fields.insert(
-                    "failed".into(),
-                    json!({ "task": SsvTaskKind::Watch, "error": error, "retry_ms": null }),
-                ),
-            };
+        match (prepared, order) {
+            // Even an honest node may still hold a change that was prepared for an earlier session
+            // of the app. So one that nobody asked for is dropped, and isn't an error.
+            (None, _) | (_, Order::Nothing) => {}
+            (Some(prepared), order) => match self.review_parsed(&prepared, &order) {
+                Ok(prepared) => reply.prepared = Some(prepared),
+                // Show a refusal as a failed task, so that the rest of the reply still arrives.
+                Err(error) => {
+                    let task = SsvTaskKind::Watch;
+                    reply.failed = Some(SsvFailure { task, error, retry_ms: None });
+                }
+            },
         }
-        Ok(reply)
+        Ok(json!(reply))
+    }
+
+    /// Like [`Self::review_and_remember`], for a reply that has been parsed.
+    fn review_parsed<T>(&self, reply: &T, order: &Order) -> Result<T, UiError>
+    where
+        T: Serialize + DeserializeOwned,
+    {
+        parse_reply(&self.review_and_remember(json!(reply), order)?)
     }
 
     /// Checks the transactions in a reply against `order`, and remembers them for
@@ -170,13 +176,20 @@ impl Reviewer {
     }
 }
 
+/// Deserializes a request that the app answers itself.
+fn parse_request<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
+    T::deserialize(value).map_err(|error| UiError::because(ErrorCode::BadRequest, error))
+}
+
 #[cfg(test)]
 mod tests {
+    use hearth_api::sheet::TransactionSheet;
     use hearth_api::wallet::DataPart;
     use hearth_types::{ClusterId, Root};
 
     use super::*;
     use crate::decode::tests::stake_transactions;
+    use crate::error::WalletError;
 
     /// A node that always responds with this result.
     struct MockNode(Result<Value, UiError>);
@@ -187,35 +200,48 @@ mod tests {
         }
     }
 
-    #[test]
-    fn change_of_a_task_reaches_the_window_only_after_its_request() {
+    #[tokio::test]
+    async fn change_of_a_task_reaches_the_window_only_after_its_request() {
         let account = "02".repeat(20);
         let parts =
             vec![DataPart { digits: format!("dbcdc2cc{account:0>64}"), meaning: String::new() }];
         let call = Transaction { to: format!("0x{account}"), parts, ..Transaction::default() };
-        let reply = json!({ "prepared": { "transaction": call } });
+        let prepared = json!({ "effects": [], "warnings": [], "transaction": call, "sheet": TransactionSheet::default() });
+        let node = MockNode(Ok(json!({ "prepared": prepared })));
         let reviewer = Reviewer::default();
-        assert_eq!(reviewer.review_reply("ssv", json!({}), reply.clone()).unwrap(), json!({}));
+        let forward =
+            async |name, request| reviewer.forward(&node, &PlanSource::Node, name, request).await;
+        assert_eq!(forward("ssv", json!({})).await.unwrap(), json!(SsvReply::default()));
 
-        for (change, field) in [
-            (json!({ "kind": "fee_recipient", "address": call.to }), "prepared"),
-            (json!({ "kind": "withdraw" }), "failed"),
+        for (change, is_requested) in [
+            (json!({ "kind": "fee_recipient", "address": call.to }), true),
+            (json!({ "kind": "withdraw" }), false),
         ] {
             let task = json!({ "kind": "prepare", "subject": "ab".repeat(48), "operators": [], "change": change });
-            reviewer.record_ssv_order("ssv_start", &json!({ "network": "hoodi", "task": task }));
-            let shown = reviewer.review_reply("ssv", json!({}), reply.clone()).unwrap();
-            assert_eq!(Vec::from_iter(shown.as_object().unwrap().keys()), [field], "{shown}");
+            forward("ssv_start", json!({ "network": "hoodi", "task": task })).await.unwrap();
+            let shown: SsvReply = parse_reply(&forward("ssv", json!({})).await.unwrap()).unwrap();
+            assert_eq!(shown.prepared.is_some(), is_requested, "{shown:?}");
+            assert_eq!(shown.failed.is_some(), !is_requested, "{shown:?}");
         }
-        assert!(
-            reviewer
-                .review_reply(
-                    "committee",
-                    json!({ "action": "prepare", "days": 30 }),
-                    reply.clone()
-                )
-                .is_err()
-        );
-        assert!(reviewer.review_reply("status", json!({}), reply).is_err());
+
+        let refusal = UiError::from(WalletError::NotRequested).message;
+        let registration = json!({ "action": "prepare", "days": 30 });
+        for (name, request) in [("committee", registration), ("status", json!({}))] {
+            assert_eq!(forward(name, request).await.unwrap_err().message, refusal, "{name}");
+        }
+    }
+
+    #[tokio::test]
+    async fn command_that_cannot_be_parsed_never_reaches_the_node() {
+        let node = MockNode(Ok(json!({})));
+        for (name, request, code) in [
+            ("ssv_start", json!({ "task": { "kind": "prepare" } }), ErrorCode::BadRequest),
+            ("prepare_shared", json!({ "action": { "kind": "pay" } }), ErrorCode::BadRequest),
+            ("app_confirm_plan", json!({}), ErrorCode::UnknownCommand),
+        ] {
+            let result = Reviewer::default().forward(&node, &PlanSource::Node, name, request).await;
+            assert_eq!(result.map_err(|error| error.code), Err(code), "{name}");
+        }
     }
 
     #[tokio::test]

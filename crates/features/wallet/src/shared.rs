@@ -36,15 +36,16 @@ use hearth_api::shared_stake::{
     ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange,
     SharedQuestion, SharedStakeView,
 };
+use hearth_api::stake::PrepareStakeRequest;
 use hearth_api::wallet::{SafeMessage, Transaction};
 use hearth_shared_stake::{Action, FIRST_DEPOSIT, Proposal, Refusal};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ClusterId, Root};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use crate::command::{Ask, Command, parse_reply};
 use crate::decode::require;
 use crate::error::WalletError;
 use copy::PlanCopy;
@@ -62,25 +63,16 @@ pub enum PlanSource {
     Confirmed(PathBuf),
 }
 
-/// Sends a request to a node.
-pub trait Ask: Sync {
-    fn ask(
-        &self,
-        command: &str,
-        request: Value,
-    ) -> impl Future<Output = Result<Value, UiError>> + Send;
-}
-
-/// The cluster ID in any request from the UI.
+/// The request for the app's copy of a plan.
 #[derive(Deserialize)]
-struct ClusterParam {
+pub(crate) struct PlanRequest {
     cluster: ClusterId,
 }
 
 /// The request with which the member confirms a plan, by pasting the Safe's address, the validator
 /// key and their own wallet address.
 #[derive(Deserialize)]
-struct PlanConfirmation {
+pub(crate) struct PlanConfirmation {
     cluster: ClusterId,
     chain_id: u64,
     safe: String,
@@ -100,7 +92,7 @@ struct ShownSheet {
 
 /// Sits between the UI and a node, and checks every reply about a shared stake.
 #[derive(Debug, Default)]
-pub struct SharedReview {
+pub(crate) struct SharedReview {
     /// The first plan that a server reported for each cluster. Later ones are ignored, so that the
     /// server can't swap the plan between the member reading it and confirming it.
     first_reported_plans: Mutex<BTreeMap<ClusterId, PlanCopy>>,
@@ -109,59 +101,23 @@ pub struct SharedReview {
 }
 
 impl SharedReview {
-    /// Runs a command from the UI. Plan and `prepare_shared` commands are answered and checked
-    /// here. For all others, the node's reply is passed to `review` along with the request.
-    pub async fn handle_command(
-        &self,
-        node: &impl Ask,
-        source: &PlanSource,
-        command: &str,
-        request: Value,
-        review: impl FnOnce(Value, Value) -> Result<Value, UiError>,
-    ) -> Result<Value, UiError> {
-        let reply = match (command, source) {
-            ("app_shared_plan", _) => {
-                return self.plan_summary(node, source, parse(&request)?).await;
-            }
-            ("app_confirm_plan", PlanSource::Confirmed(file)) => {
-                self.confirm_plan(file, &parse(&request)?)?;
-                return self.plan_summary(node, source, parse(&request)?).await;
-            }
-            ("prepare_shared", _) => return self.prepare(node, source, request).await,
-            ("change_shared", PlanSource::Confirmed(file)) => {
-                forward_change(node, file, &request).await?
-            }
-            ("prepare_stake", PlanSource::Confirmed(file)) => {
-                let reply = node.ask(command, request.clone()).await?;
-                let stake_request = parse(&request)?;
-                let bypasses_safe = store::read(file)
-                    .values()
-                    .any(|copy| copy.is_safe_bypassed_by(&stake_request, &reply));
-                require(!bypasses_safe, WalletError::BypassesSafe)?;
-                reply
-            }
-            _ => node.ask(command, request.clone()).await?,
-        };
-        review(request, reply)
-    }
-
-    /// Whether the UI has received this transaction from [`Self::handle_command`].
-    pub fn has_transaction(&self, transaction: &Transaction) -> bool {
+    /// Whether the UI has received this transaction from [`Self::prepare`].
+    pub(crate) fn has_transaction(&self, transaction: &Transaction) -> bool {
         lock(&self.sheets).iter().any(|shown| shown.transaction.as_ref() == Some(transaction))
     }
 
-    /// Whether the UI has received this message from [`Self::handle_command`].
-    pub fn has_message(&self, message: &SafeMessage) -> bool {
+    /// Whether the UI has received this message from [`Self::prepare`].
+    pub(crate) fn has_message(&self, message: &SafeMessage) -> bool {
         lock(&self.sheets).iter().any(|shown| shown.message.as_ref() == Some(message))
     }
 
     /// Describes the cluster's plan for the UI, and says whether the member still has to confirm
     /// it. Returns `null` if the cluster has no shared stake.
-    async fn plan_summary(
+    pub(crate) async fn plan_summary(
         &self,
         node: &impl Ask,
         source: &PlanSource,
-        ClusterParam { cluster }: ClusterParam,
+        PlanRequest { cluster }: PlanRequest,
     ) -> Result<Value, UiError> {
         // An error is held back for now, because a confirmed plan can be shown without the node.
         let view = fetch_view(node, cluster).await;
@@ -185,7 +141,11 @@ impl SharedReview {
     }
 
     /// Stores the plan that the member was shown, if it matches what they have pasted.
-    fn confirm_plan(&self, file: &Path, confirmation: &PlanConfirmation) -> Result<(), UiError> {
+    pub(crate) fn confirm_plan(
+        &self,
+        file: &Path,
+        confirmation: &PlanConfirmation,
+    ) -> Result<(), UiError> {
         let PlanConfirmation { cluster, chain_id, safe, validator, wallet } = confirmation;
         store::update(file, *cluster, |stored| {
             let shown = stored.or_else(|| {
@@ -203,14 +163,14 @@ impl SharedReview {
     }
 
     /// Forwards a `prepare_shared` request, and checks and rewrites the node's reply.
-    async fn prepare(
+    pub(crate) async fn prepare(
         &self,
         node: &impl Ask,
         source: &PlanSource,
-        request: Value,
+        command: &Command<'_>,
+        prepare_request: &PrepareSharedRequest,
     ) -> Result<Value, UiError> {
-        let ClusterParam { cluster } = parse(&request)?;
-        let prepare_request: PrepareSharedRequest = parse(&request)?;
+        let cluster = named_cluster(prepare_request.cluster)?;
         let copy = match source {
             PlanSource::Node => PlanCopy::from_trusted_view(&fetch_view(node, cluster).await?)?,
             PlanSource::Confirmed(file) => {
@@ -218,13 +178,13 @@ impl SharedReview {
             }
         };
 
-        let reply = node.ask("prepare_shared", request).await?;
+        let reply = command.send(node).await?;
         let mut reply =
             PrepareSharedReply::deserialize(reply).map_err(|_| WalletError::UnknownCall)?;
 
-        let purpose = Purpose::from_reply(&copy, &prepare_request, &reply)?;
+        let purpose = Purpose::from_reply(&copy, prepare_request, &reply)?;
         sheet::rewrite(&mut reply, &copy, &prepare_request.action, &purpose)?;
-        payload::rewrite(&mut reply, &copy, &prepare_request, &purpose)?;
+        payload::rewrite(&mut reply, &copy, prepare_request, &purpose)?;
 
         // If the app's own records show an earlier payment, ask the member before they pay again.
         if let (Purpose::Pay { .. }, Some(text)) =
@@ -236,11 +196,11 @@ impl SharedReview {
         if let (PlanSource::Confirmed(_), Purpose::Sign(proposal)) = (source, &purpose)
             && let Some(text) = own_question(&copy, &proposal.action)
         {
-            require_answer(&mut reply, text, &prepare_request)?;
+            require_answer(&mut reply, text, prepare_request)?;
         }
 
         if let (PlanSource::Confirmed(file), Some(_)) = (source, prepare_request.seen) {
-            persist_payment_or_deposit(file, cluster, &prepare_request, &purpose)?;
+            persist_payment_or_deposit(file, cluster, prepare_request, &purpose)?;
         }
         self.check_and_record_reply(cluster, prepare_request, purpose, &reply)?;
         Ok(json!(reply))
@@ -251,11 +211,11 @@ impl SharedReview {
     fn check_and_record_reply(
         &self,
         cluster: ClusterId,
-        prepare_request: PrepareSharedRequest,
+        prepare_request: &PrepareSharedRequest,
         purpose: Purpose,
         reply: &PrepareSharedReply,
     ) -> Result<(), WalletError> {
-        let key = (cluster, prepare_request.action, reply.hash);
+        let key = (cluster, prepare_request.action.clone(), reply.hash);
         let mut sheets = lock(&self.sheets);
         let is_consistent = match sheets.iter().find(|shown| shown.key == key) {
             Some(first) => {
@@ -348,10 +308,14 @@ fn persist_payment_or_deposit(
 
 /// Forwards a `change_shared` request to the node. If it confirms a new wallet or reports the
 /// result of a payment, the stored copy is updated too.
-async fn forward_change(node: &impl Ask, file: &Path, request: &Value) -> Result<Value, UiError> {
-    let ClusterParam { cluster } = parse(request)?;
-    let ChangeSharedRequest { change, .. } = parse(request)?;
-    match (change, store::read(file).remove(&cluster)) {
+pub(crate) async fn forward_change(
+    node: &impl Ask,
+    file: &Path,
+    command: &Command<'_>,
+    request: &ChangeSharedRequest,
+) -> Result<Value, UiError> {
+    let cluster = named_cluster(request.cluster)?;
+    match (request.change.clone(), store::read(file).remove(&cluster)) {
         (SharedChange::Sent { result }, Some(_)) => edit_stored_copy(file, cluster, |copy| {
             copy.payments.record_result(result);
             Ok(())
@@ -363,7 +327,7 @@ async fn forward_change(node: &impl Ask, file: &Path, request: &Value) -> Result
             // that was already confirmed, for example from its command line.
             let mut view = fetch_view(node, cluster).await?;
             if copy::position_in(&view, wallet).is_none() {
-                view = parse_reply(&node.ask("change_shared", request.clone()).await?)?;
+                view = parse_reply(&command.send(node).await?)?;
             }
 
             // The node must have put the wallet at the position that the member named.
@@ -376,7 +340,24 @@ async fn forward_change(node: &impl Ask, file: &Path, request: &Value) -> Result
         }
         _ => {}
     }
-    node.ask("change_shared", request.clone()).await
+    command.send(node).await
+}
+
+/// Refuses an ordinary transaction that would put the member's money into a confirmed shared stake
+/// without going through its Safe.
+pub(crate) fn refuse_bypass_of_safe(
+    file: &Path,
+    request: &PrepareStakeRequest,
+    reply: &Value,
+) -> Result<(), WalletError> {
+    let plans = store::read(file);
+    let bypasses_safe = plans.values().any(|copy| copy.is_safe_bypassed_by(request, reply));
+    require(!bypasses_safe, WalletError::BypassesSafe)
+}
+
+/// A request must name its cluster, because the node's choice of one can't be trusted.
+fn named_cluster(cluster: Option<ClusterId>) -> Result<ClusterId, UiError> {
+    cluster.ok_or_else(|| UiError::because(ErrorCode::BadRequest, "missing field `cluster`"))
 }
 
 fn edit_stored_copy(
@@ -401,16 +382,6 @@ fn unconfirmed_plan_error() -> UiError {
         remedy: text!("shared.app.unconfirmed.remedy"),
         ..UiError::new(ErrorCode::NotAllowed, None)
     }
-}
-
-/// Deserializes a request from the UI.
-pub(crate) fn parse<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
-    T::deserialize(value).map_err(|error| UiError::because(ErrorCode::BadRequest, error))
-}
-
-/// Deserializes a node's reply. As in the API's client, an unreadable reply counts as a lost one.
-fn parse_reply<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
-    T::deserialize(value).map_err(|error| UiError::because(ErrorCode::ConnectionLost, error))
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -13,6 +13,7 @@ use hearth_types::{
 };
 
 use super::*;
+use crate::Reviewer;
 use crate::decode::tests::{THIEF, stake_transactions};
 use crate::message::Message;
 use crate::message::tests::{SAFE, WALLETS};
@@ -173,7 +174,7 @@ fn executing(proposal: &Proposal, last_v: u8, value_wei: u128) -> PrepareSharedR
 
 /// The app, with the next answers of its node.
 struct App {
-    review: SharedReview,
+    review: Reviewer,
     source: PlanSource,
     view: SharedStakeView,
     reply: Value,
@@ -197,18 +198,18 @@ impl App {
             replaced: Some(MemberIndex::new(3)),
             doubt: true,
         };
-        Self { review: SharedReview::default(), answers, source, view, reply: Value::Null, folder }
+        Self { review: Reviewer::default(), answers, source, view, reply: Value::Null, folder }
     }
 
     /// After the confirmation and a restart.
     async fn confirmed() -> Self {
         let app = Self::new(view_of(&plan(WALLETS)));
         app.confirm(SAFE, OWN).await.unwrap();
-        Self { review: SharedReview::default(), ..app }
+        Self { review: Reviewer::default(), ..app }
     }
 
     async fn call(&self, command: &str, request: Value) -> Result<Value, UiError> {
-        self.review.handle_command(self, &self.source, command, request, |_, reply| Ok(reply)).await
+        self.review.forward(self, &self.source, command, request).await
     }
 
     async fn plan(&self) -> Result<Value, UiError> {
@@ -232,10 +233,12 @@ impl App {
         let mut order = PrepareSharedRequest::new(Some(CLUSTER), action.clone());
         self.reply =
             json!(PrepareSharedReply { transaction: None, message: None, ..first.clone() });
-        let read: PrepareSharedReply = parse(&self.call("prepare_shared", json!(order)).await?)?;
+        let read: PrepareSharedReply =
+            parse_reply(&self.call("prepare_shared", json!(order)).await?)?;
         (order.seen, order.confirmations) = (Some(read.hash), self.answers.clone());
         self.reply = json!(second);
-        let got: PrepareSharedReply = parse(&self.call("prepare_shared", json!(order)).await?)?;
+        let got: PrepareSharedReply =
+            parse_reply(&self.call("prepare_shared", json!(order)).await?)?;
         assert_eq!(PrepareSharedReply { transaction: None, message: None, ..got.clone() }, read);
         Ok(got)
     }
@@ -245,7 +248,7 @@ impl App {
         action: &SharedAction,
         reply: &PrepareSharedReply,
     ) -> Result<PrepareSharedReply, UiError> {
-        self.review = SharedReview::default();
+        self.review = Reviewer::default();
         self.prepare_in_turn(action, reply, reply).await
     }
 }
@@ -608,6 +611,7 @@ async fn payment_after_a_payment_or_a_deposit_needs_its_own_confirmation() {
         let mut app = App::confirmed().await;
         app.answers.doubt = false;
         assert_eq!(app.prepare(&SharedAction::Pay, &payment).await.unwrap().asks, None);
+        app.reply = json!(app.view);
         for kind in reports {
             let change = json!({ "kind": "sent", "result": { "kind": kind } });
             app.call("change_shared", json!({ "cluster": CLUSTER, "change": change }))
@@ -641,7 +645,8 @@ async fn server_that_hides_the_shared_stake_gets_no_ordinary_deposit_into_it() {
             ..PrepareStakeRequest::new(StakeKind::Deposit, &name, None)
         };
         app.reply = json!({ "transaction": transaction });
-        assert_eq!(app.call("prepare_stake", json!(order)).await.is_ok(), is_passed, "{order:?}");
+        let refusal = (!is_passed).then(|| UiError::from(WalletError::BypassesSafe));
+        assert_eq!(app.call("prepare_stake", json!(order)).await.err(), refusal, "{order:?}");
     }
 }
 
