@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use hearth_types::{UnsignedAttestation, ValidatorPubkey};
 use rusqlite::{Connection, TransactionBehavior};
 
-use crate::records::Records;
+use crate::records::{Records, to_sql_integer};
 use crate::rules::Origin;
 use crate::{SlashingDb, StorageError};
 
@@ -63,6 +63,27 @@ impl SlashingDb {
             self.stop(&newly_stopped)?;
         }
         Ok(newly_stopped)
+    }
+
+    /// Resumes signing at the operator's request. This accepts that `slashed` validators have been
+    /// slashed, and releases the validators that were stopped because of a doppelganger.
+    ///
+    /// Validators that are registered with SSV stay stopped. While those registrations
+    /// are unknown, every stopped validator stays stopped.
+    ///
+    /// Errors: [`StorageError`]. Then nothing has changed.
+    pub fn resume(&mut self, slashed: u64) -> Result<(), StorageError> {
+        let still_stopped =
+            self.registered_with_ssv.clone().unwrap_or_else(|| self.stopped.clone());
+
+        let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        tx.execute("UPDATE ledger SET slashed = ?1", [to_sql_integer(slashed)])?;
+        tx.execute("DELETE FROM stopped", [])?;
+        store_stopped(&tx, &still_stopped)?;
+        tx.commit()?;
+
+        self.stopped = still_stopped;
+        Ok(())
     }
 
     /// Marks the SSV registrations as unknown, until [`Self::set_ssv_registrations`] is called.

@@ -26,8 +26,9 @@
 //! - Signing: `permit` checks a message against `rules`, and records it.
 //! - Storage: `open`, `database`, `records` (the tables), `progress_cache`, `prune` and `error`.
 //! - EIP-3076 files: `interchange`, `import` and `export`. `extent` summarizes a history.
-//! - Missing signatures: `history_gap` defines the terms, `cluster_history` detects and repairs a
-//!   gap, and `source_bound` prevents surround votes in the meantime.
+//! - Missing signatures: `history_gap` defines the terms, `ledger` detects and fences a gap, and
+//!   `source_bound` prevents surround votes in the meantime. `recovery` repairs a history with the
+//!   `proofs` that the operators keep for each other.
 //! - Doppelgangers: `signing_gate` waits them out, and `foreign` stops a validator that has one.
 //!
 //! # Surround votes in logarithmic time
@@ -48,7 +49,6 @@
 //! Source: EIP-3076, Conditions; consensus-specs, phase0/beacon-chain.md,
 //! `is_slashable_attestation_data` and `process_proposer_slashing`.
 
-mod cluster_history;
 mod database;
 mod error;
 mod export;
@@ -57,18 +57,20 @@ mod foreign;
 mod history_gap;
 mod import;
 mod interchange;
+mod ledger;
 mod open;
 mod permit;
 mod progress_cache;
+mod proofs;
 mod prune;
 mod records;
+mod recovery;
 mod rules;
 #[cfg(test)]
 mod search;
 mod signing_gate;
 mod source_bound;
 
-pub use cluster_history::{Agreements, OpenedHistory, PROOF_RETENTION_SLOTS, RollbackMarker};
 pub use database::SlashingDb;
 pub use error::{ImportError, InterchangeError, OpenError, StorageError};
 pub use extent::{Extent, Overview};
@@ -77,9 +79,12 @@ pub use import::{ImportOptions, ImportSummary, ImportedHistory};
 pub use interchange::{
     Form, Interchange, MAX_JSON_BYTES, Metadata, SignedAttestation, SignedBlock, SigningHistory,
 };
+pub use ledger::{OpenedHistory, RollbackMarker};
 pub use permit::SigningPermit;
+pub use proofs::PROOF_RETENTION_SLOTS;
 pub use prune::{EpochStart, RETENTION_EPOCHS};
 pub use records::DecisionRecord;
+pub use recovery::Agreements;
 pub use rules::{AttestationEpochs, SigningRefusal};
 pub use signing_gate::{DoppelgangerWait, PeerStatement, SigningGate, SigningReadiness};
 pub use source_bound::ValidatorPast;

@@ -14,8 +14,8 @@ use hearth_files::write::{parent, sync_folder};
 use hearth_types::Root;
 use rusqlite::{Connection, ErrorCode, OpenFlags};
 
-use crate::cluster_history;
 use crate::foreign::load_stopped;
+use crate::ledger;
 use crate::progress_cache::{ProgressCache, load_progress};
 use crate::records::{SCHEMA, SCHEMA_VERSION};
 use crate::{OpenError, SlashingDb, StorageError};
@@ -84,7 +84,7 @@ impl SlashingDb {
 
         let progress_cache = load_progress(&conn).map_err(|error| storage_error(path, error))?;
         let stopped = load_stopped(&conn).map_err(sqlite_error(path))?;
-        let gap = cluster_history::load_gap(&conn).map_err(sqlite_error(path))?;
+        let gap = ledger::load_gap(&conn).map_err(sqlite_error(path))?;
         enable_and_flush_wal(&conn, path)?;
 
         Ok(Some(Self {
@@ -193,7 +193,7 @@ fn migrate(tx: &Connection, found: usize) -> rusqlite::Result<()> {
         }
         // Version 2 adds the `ledger` table, which must have exactly one row.
         if version == 2 {
-            cluster_history::create_ledger_row(tx)?;
+            ledger::create_ledger_row(tx)?;
         }
     }
     tx.pragma_update(None, "user_version", SCHEMA_VERSION)
@@ -457,7 +457,7 @@ mod tests {
         let statements = SCHEMA.iter().take(version).copied().flatten();
         statements.for_each(|statement| conn.execute_batch(statement).unwrap());
         if version == 2 {
-            cluster_history::create_ledger_row(&conn).unwrap();
+            ledger::create_ledger_row(&conn).unwrap();
         }
         conn.execute("INSERT INTO chain VALUES (?1)", [CHAIN.as_bytes()]).unwrap();
         conn.execute("INSERT INTO validators VALUES (?1, 1, 4, 5, 160)", [[1; 48]]).unwrap();

@@ -9,8 +9,8 @@
 use hearth_types::{Epoch, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
 use rusqlite::TransactionBehavior;
 
-use crate::cluster_history::write_decisions;
 use crate::progress_cache::PendingProgress;
+use crate::proofs::write_decisions;
 use crate::records::Records;
 use crate::rules::{
     AttestationEpochs, BlockRow, Neighbors, Origin, Row, SigningRefusal, Verdict,
