@@ -3,7 +3,6 @@
 //! The numbers of operators and validators that follow from the events are compared with the
 //! numbers that the contract reports. If the contract has more, events are missing.
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use hearth_ssv::OperatorId;
@@ -29,23 +28,27 @@ impl Reader {
     /// A state with a gap is discarded. A cluster's state is kept, because it still shows new
     /// registrations.
     pub async fn verify(&mut self) -> Result<(), RegistryError> {
-        let gap = self.find_gap().await?;
+        let gap = self.search_for_gap().await?;
         self.conclude(gap)
     }
 
-    /// Looks for a gap in the way that suits this part.
-    pub(super) async fn find_gap(&mut self) -> Result<Option<Gap>, RegistryError> {
+    /// Looks for a gap in the way that suits this part, and records that it did.
+    pub(super) async fn search_for_gap(&mut self) -> Result<Option<Gap>, RegistryError> {
         match self.part {
-            Part::Cluster { .. } => self.compare().await,
-            Part::Accounts(_) | Part::Network => {
-                self.chain.check_version().await?;
-                self.compare().await
-            }
-            Part::Operator { .. } => Ok(self.compare_for_operator().await),
+            Part::Operator { .. } => return Ok(self.search_for_operator().await),
+            Part::Accounts(_) | Part::Network => self.chain.check_version().await?,
+            Part::Cluster { .. } => {}
         }
+
+        let gap = match self.chain.evident_gap().await? {
+            Some(gap) => Some(gap),
+            None => self.compare_operators().await?,
+        };
+        self.record_comparison(gap.is_none());
+        Ok(gap)
     }
 
-    /// Acts on the result of [`Self::find_gap`]. Without a gap, the state is stored as complete. A
+    /// Acts on the result of [`Self::search_for_gap`]. Without a gap, the state is stored as complete. A
     /// gap is returned as an error.
     pub(super) fn conclude(&mut self, gap: Option<Gap>) -> Result<(), RegistryError> {
         let Some(gap) = gap else {
@@ -89,37 +92,69 @@ impl Reader {
         Store::new(self.registry.path(), self.registry.set_aside_name(network), network)
     }
 
-    /// Compares the events with the contract's counts. The state records the block at which the
-    /// counts of all operators last agreed.
-    async fn compare(&mut self) -> Result<Option<Gap>, RegistryError> {
-        // A sample of the operators is enough if all of them were compared in the last day.
-        let block = self.chain.state.saved_position().map_or(0, |block| block.number);
-        let recent =
-            self.chain.state.compared.filter(|compared| compared.abs_diff(block) <= WATCHED_BLOCKS);
-        let count = if recent.is_some() { COMPARED_OPERATORS } else { usize::MAX };
-        let gap = self.chain.gap(count, &mut self.compared).await?;
-        self.compared.clear();
-
-        self.chain.state.compared = gap.is_none().then(|| recent.unwrap_or(block));
-        let rows = self.chain.state.take_rows();
-        self.store.append(&self.chain.state, self.newest_time, rows);
-        if gap.is_none() {
-            self.verdict = GapVerdict::Complete(Instant::now());
+    /// Compares operators' validator counts with the contract. If a query fails, the next call
+    /// continues with the operators that are left.
+    async fn compare_operators(&mut self) -> Result<Option<Gap>, RegistryError> {
+        for (operator, seen) in self.operators_to_compare() {
+            // A lower count is normal, because the contract leaves out liquidated clusters.
+            if let Some(counted) = self.chain.validator_count(operator).await?
+                && counted > seen
+            {
+                return Ok(Some(Gap::Validators { counted, seen }));
+            }
+            self.compared.insert(operator);
         }
-        Ok(gap)
+        Ok(None)
     }
 
-    /// Like `compare`, for an operator's part. An operator reads twice per slot, so it queries the
-    /// contract less. A failed query doesn't count as a gap, and so doesn't stop any duty.
-    async fn compare_for_operator(&mut self) -> Option<Gap> {
+    /// Chooses the operators that this comparison still needs, in random order. Each comes with the
+    /// number of validators that the events show.
+    fn operators_to_compare(&self) -> Vec<(OperatorId, u64)> {
+        let mut operators = Vec::from_iter(self.chain.state.validators_by_operator());
+        operators.retain(|(operator, _)| !self.compared.contains(operator));
+        operators.shuffle(&mut rand::rng());
+        if self.were_all_compared_recently() {
+            operators.truncate(COMPARED_OPERATORS.saturating_sub(self.compared.len()));
+        }
+        operators
+    }
+
+    /// Whether the counts of all operators agreed in the last day, so that a sample is enough.
+    fn were_all_compared_recently(&self) -> bool {
+        let block = self.saved_block();
+        self.chain.state.compared.is_some_and(|then| then.abs_diff(block) <= WATCHED_BLOCKS)
+    }
+
+    fn saved_block(&self) -> u64 {
+        self.chain.state.saved_position().map_or(0, |block| block.number)
+    }
+
+    /// Ends a comparison. The stored state has the block at which all operators last agreed.
+    fn record_comparison(&mut self, has_agreed: bool) {
+        self.compared.clear();
+        if has_agreed {
+            self.verdict = GapVerdict::Complete(Instant::now());
+            if !self.were_all_compared_recently() {
+                self.chain.state.compared = Some(self.saved_block());
+            }
+        } else {
+            self.chain.state.compared = None;
+        }
+
+        let rows = self.chain.state.take_rows();
+        self.store.append(&self.chain.state, self.newest_time, rows);
+    }
+
+    /// An operator reads twice per slot, so it compares no counts, and rarely queries the contract.
+    /// A failed query doesn't count as a gap, and so doesn't stop any duty.
+    async fn search_for_operator(&mut self) -> Option<Gap> {
         let is_recent =
             matches!(self.verdict, GapVerdict::Complete(at) if at.elapsed() < OPERATOR_PAUSE);
         if is_recent || !self.chain.network.has_all_numbers {
             return self.chain.state.gap(&self.chain.network);
         }
 
-        // With a count of 0, the contract is only asked whether it has a newer operator.
-        let gap = self.chain.gap(0, &mut BTreeSet::new()).await.ok().flatten();
+        let gap = self.chain.evident_gap().await.ok().flatten();
         if gap.is_none() {
             self.verdict = GapVerdict::Complete(Instant::now());
         }
@@ -128,44 +163,21 @@ impl Reader {
 }
 
 impl Chain {
-    /// Looks for missing events. Compares the validator counts of randomly chosen operators with
-    /// the contract, until `compared` holds `count` operators.
-    async fn gap(
-        &self,
-        count: usize,
-        compared: &mut BTreeSet<OperatorId>,
-    ) -> Result<Option<Gap>, RegistryError> {
-        // The events may show a gap without any query.
+    /// Looks for a gap that takes at most one query to find.
+    async fn evident_gap(&self) -> Result<Option<Gap>, RegistryError> {
         if let Some(gap) = self.state.gap(&self.network) {
             return Ok(Some(gap));
         }
 
         // If the contract already has the next operator ID, that operator's event is missing.
-        if let Some((next, gap)) = self.state.next_operator()
-            && self
-                .try_answer(&Contracts::for_network(&self.network).validators_of(next))
-                .await?
-                .flatten()
-                .is_some()
-        {
-            return Ok(Some(gap));
-        }
+        let Some((next, gap)) = self.state.next_operator() else { return Ok(None) };
+        Ok(self.validator_count(next).await?.map(|_| gap))
+    }
 
-        let mut operators: Vec<_> = self.state.validators_by_operator().into_iter().collect();
-        operators.retain(|(operator, _)| !compared.contains(operator));
-        operators.shuffle(&mut rand::rng());
-        for (operator, seen) in operators.into_iter().take(count.saturating_sub(compared.len())) {
-            let counted = self
-                .try_answer(&Contracts::for_network(&self.network).validators_of(operator))
-                .await?
-                .flatten();
-            // A lower count is normal, because the contract leaves out liquidated clusters.
-            if let Some(counted) = counted.filter(|counted| *counted > seen) {
-                return Ok(Some(Gap::Validators { counted, seen }));
-            }
-            compared.insert(operator);
-        }
-        Ok(None)
+    /// How many validators the contract counts for an operator. `None` if it has no such operator.
+    async fn validator_count(&self, operator: OperatorId) -> Result<Option<u64>, RegistryError> {
+        let query = Contracts::for_network(&self.network).validators_of(operator);
+        Ok(self.try_answer(&query).await?.flatten())
     }
 
     /// Fails unless the contract has version 2. Another version's responses might mean something
