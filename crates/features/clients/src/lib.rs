@@ -19,6 +19,8 @@
 //! recipe         how to run a client, as data
 //! release        one version, with its download and the means to verify it
 //! makers         looks up upstream releases
+//! release_cache  remembers those lookups
+//! release_texts  describes a release to the owner
 //! catalogue      signed recipes and releases
 //! choice         picks a pair for a computer and a cluster (pure)
 //! volume         the disk and the folder for the databases
@@ -76,6 +78,8 @@ mod ports;
 mod probe;
 mod recipe;
 mod release;
+mod release_cache;
+mod release_texts;
 mod removal;
 mod restarts;
 mod rights;

@@ -15,7 +15,8 @@ use crate::keeper::can_confine;
 use crate::makers::{NoRelease, NoReleaseKind};
 use crate::package::{Package, Program, own_programs, typed_path};
 use crate::recipe::{Layer, Recipe};
-use crate::supply::{Request, Supply, explain};
+use crate::release_texts::explain;
+use crate::supply::{Request, Supply};
 use crate::volume::{Volume, folder_for, is_unused, measure};
 use crate::{RESERVE_GIB, own_folder, rights};
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
 use crate::recipe::Recipe;
-use crate::release::{Artifact, Release};
+use crate::release::{Artifact, Evidence, Release};
 
 /// Folder with one folder for each downloaded program.
 pub(crate) const PROGRAMS: &str = "programs";
@@ -165,6 +165,23 @@ impl Package {
     /// The client's version. `None` if the owner supplied the binary.
     pub(crate) fn version(&self) -> Option<&Version> {
         self.client.release().map(|release| &release.version)
+    }
+
+    /// Whether the client's download comes from a signed catalogue.
+    pub(crate) fn is_listed(&self) -> bool {
+        self.client
+            .download()
+            .is_some_and(|file| matches!(file.evidence, Evidence::Catalogue { .. }))
+    }
+
+    /// The ids of the files that Hearth downloads for this package.
+    pub(crate) fn files(&self) -> Vec<String> {
+        self.programs().filter_map(|program| Some(program.download()?.id())).collect()
+    }
+
+    /// Whether all of the package's downloads are among the `files` that the owner has seen.
+    pub(crate) fn is_among(&self, files: &[String]) -> bool {
+        self.files().iter().all(|file| files.contains(file))
     }
 
     /// The program to execute: the runtime if there is one, and otherwise the client.

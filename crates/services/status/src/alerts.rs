@@ -35,6 +35,7 @@ mod ssv;
 mod stake;
 mod table;
 mod track;
+mod upgrade_texts;
 mod upgrades;
 mod why;
 
@@ -46,4 +47,4 @@ pub use signatures::withholds_signatures;
 pub use ssv::{SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus};
 pub(crate) use table::definition;
 pub use track::Transition;
-pub use upgrades::date as utc_date;
+pub use upgrade_texts::date as utc_date;

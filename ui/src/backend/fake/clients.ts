@@ -31,7 +31,7 @@ const VERSIONS: Record<string, string> = { Geth: "1.17.9", Prysm: "7.2.1", Reth:
 
 const UNSIGNED = ["Besu", "Nimbus", "Teku"];
 
-/** Release that is some days old; see supply.rs of hearth-clients. */
+/** Release that is some days old; see release_texts.rs of hearth-clients. */
 export function clientRelease(name: string, version: string, days: number): ClientRelease {
   const proof = UNSIGNED.includes(name)
     ? "The client team doesn't sign this release, so Hearth only verifies GitHub's checksum."

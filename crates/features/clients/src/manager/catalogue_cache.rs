@@ -11,7 +11,8 @@ use hearth_update::{KnownCertificates, Publisher};
 use super::{Places, blocking};
 use crate::catalogue::{Catalogue, MAX_BYTES, Seen, publisher};
 use crate::probe::Prober;
-use crate::supply::{ReleaseCache, Supply};
+use crate::release_cache::ReleaseCache;
+use crate::supply::Supply;
 
 pub(super) struct CatalogueCache {
     publisher: Option<Publisher>,

@@ -22,8 +22,8 @@ use super::{Host, Manager, blocking};
 use crate::now_ms;
 use crate::offer::{NodeFacts, Plan, plan};
 use crate::ports::Ports;
+use crate::release_cache::ReleaseCache;
 use crate::setup::{Setup, Wanted};
-use crate::supply::ReleaseCache;
 
 type Reply<T> = oneshot::Sender<Result<T, UiError>>;
 

@@ -15,8 +15,9 @@ use crate::makers::NoRelease;
 use crate::now_ms;
 use crate::package::Package;
 use crate::recipe::Recipe;
+use crate::release_texts::explain;
 use crate::setup::Setup;
-use crate::supply::{Request, explain};
+use crate::supply::Request;
 
 /// Time between two requests for the catalogue.
 const REFRESH_MS: u64 = HOUR_MS;

@@ -18,8 +18,9 @@ use crate::offer::{Selection, missing_library, missing_logs, never_run};
 use crate::options::OwnOptions;
 use crate::package::Package;
 use crate::recipe::Layer;
+use crate::release_texts::explain;
 use crate::setup::{Installed, Next, Setup, TestStart};
-use crate::supply::{explain, is_tag_of};
+use crate::supply::is_tag_of;
 use crate::volume::{free_gib, used_bytes};
 use crate::{GIB, RESERVE_GIB, now_ms};
 

@@ -8,7 +8,7 @@ use hearth_text::text;
 use hearth_types::MINUTE_MS;
 
 use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
-use super::upgrades::date;
+use super::upgrade_texts::date;
 
 /// After a start, the operators' lists take a few minutes to arrive.
 const THRESHOLD_DELAYS: Delays = Delays { raise_ms: 5 * MINUTE_MS, clear_ms: 0 };

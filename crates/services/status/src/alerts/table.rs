@@ -21,10 +21,11 @@ use super::findings::OTHER_CHAIN_DUTIES;
 use super::forks::operators_text;
 use super::node::KEEPS_EXITING;
 use super::rejections::FLOOD_CONNECTIONS_PER_MINUTE;
-use super::upgrades::{
-    NEW_RULES_CRITICAL_DAYS, date, new_rules_action, new_rules_text, new_rules_title,
-    not_ready_text, upgrade_cost, upgrade_name,
+use super::upgrade_texts::{
+    date, new_rules_action, new_rules_text, new_rules_title, not_ready_text, upgrade_cost,
+    upgrade_name,
 };
+use super::upgrades::NEW_RULES_CRITICAL_DAYS;
 use crate::checks::{
     BATTERY_LOW_MINUTES, DISK_DAYS, DISK_FULL_MIB, DISK_LOW_MIB, beacon_remedy, beacon_state,
 };

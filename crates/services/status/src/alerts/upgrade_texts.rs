@@ -1,0 +1,82 @@
+//! The wording of the alerts about network upgrades.
+
+use hearth_text::{listed, text};
+use hearth_types::IZAR;
+
+use super::definition::CostOfWaiting;
+
+/// Date and time in UTC, because operators in other countries get the same alert.
+pub fn date(at_ms: u64) -> String {
+    let at =
+        i64::try_from(at_ms).ok().and_then(|at_ms| jiff::Timestamp::from_millisecond(at_ms).ok());
+    at.unwrap_or(jiff::Timestamp::MAX).strftime("%Y-%m-%d %H:%M UTC").to_string()
+}
+
+/// An upgrade's name as it goes before the word "upgrade", or a general word if it's unknown.
+pub(super) fn upgrade_name(upgrade: Option<&str>) -> String {
+    upgrade.map_or_else(|| text!("alert.networkUpgrade.unnamed"), str::to_owned)
+}
+
+/// What it costs not to be ready for an upgrade. Izar exits validators, so they pay no penalties.
+pub(super) fn upgrade_cost(upgrade: Option<&str>) -> CostOfWaiting {
+    if upgrade == Some(IZAR) { CostOfWaiting::Izar } else { CostOfWaiting::Upgrade }
+}
+
+/// The title for an upgrade that this version doesn't support.
+pub(super) fn new_rules_title(days: u32, from_ms: u64, upgrade: Option<&str>) -> String {
+    let name = upgrade_name(upgrade);
+    // The title for the last day also stays once the upgrade has happened.
+    match days {
+        0 => text!("alert.networkUpgrade.today", name, date = date(from_ms)),
+        days => text!("alert.networkUpgrade.days", name, n = days),
+    }
+}
+
+/// Says what such an upgrade does to the validators.
+pub(super) fn new_rules_text(from_ms: u64, upgrade: Option<&str>) -> String {
+    let date = date(from_ms);
+    if upgrade == Some(IZAR) {
+        text!("alert.networkUpgrade.izarText", date)
+    } else {
+        text!("alert.networkUpgrade.text", name = upgrade_name(upgrade), date)
+    }
+}
+
+/// The advice for such an upgrade. `release` is a newer version that supports it, and `checked` is
+/// whether a recent update check can be relied on.
+pub(super) fn new_rules_action(
+    release: Option<&str>,
+    checked: bool,
+    upgrade: Option<&str>,
+) -> String {
+    let update = match release {
+        Some(version) => text!("alert.networkUpgrade.release", version),
+        None if checked => text!("alert.networkUpgrade.noRelease"),
+        None => text!("alert.networkUpgrade.unchecked"),
+    };
+    if upgrade == Some(IZAR) {
+        text!("alert.networkUpgrade.izarAction", update)
+    } else {
+        text!("alert.networkUpgrade.exit", update)
+    }
+}
+
+/// Describes which operators aren't ready for Gloas. `attests` and `proposes` say what the cluster
+/// can still do after the fork.
+pub(super) fn not_ready_text(
+    outdated: &[String],
+    other_blocks: &[String],
+    attests: bool,
+    proposes: bool,
+) -> String {
+    let effect = match (attests, proposes) {
+        (false, _) => text!("alert.notReady.stops"),
+        (true, false) => text!("alert.notReady.noBlocks"),
+        (true, true) => text!("alert.notReady.fewerSpare"),
+    };
+    let outdated =
+        (!outdated.is_empty()).then(|| text!("alert.notReady.outdated", names = listed(outdated)));
+    let other = (!other_blocks.is_empty())
+        .then(|| text!("alert.notReady.otherBlocks", names = listed(other_blocks)));
+    [Some(effect), outdated, other].into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
