@@ -53,7 +53,9 @@ export function preparedFor(
           `Exit ${named}`,
           "The operators sign the exit, and the stake then goes to the withdrawal address.",
         ),
-        warnings: ["An exit can't be undone. Only send this if you want to stop staking with these validators."],
+        warnings: [
+          "An exit can't be undone, and rules out keeping these validators through the Izar upgrade. Only send this if you want to stop staking with them.",
+        ],
         phrase: "exit permanently",
       };
     case "remove":

@@ -357,7 +357,8 @@ function sheetOf(order: Order, warnings: string[], planRisks: string[]): Transac
     compound:
       "Rewards stay in the validator and earn rewards of their own. Nothing is paid out below 2048 ETH unless you withdraw it.",
     withdraw: "The validator keeps running with a smaller stake, and can't exit until the withdrawal is paid out.",
-    force_exit: "The validator exits, and its balance goes to its withdrawal address.",
+    force_exit:
+      "The validator exits, and its balance goes to its withdrawal address. An exit also rules out keeping the validator through the Izar upgrade.",
     move: "The validator exits, and its stake moves to the other validator.",
   }[kind];
   const background = ["This is a regular account. Anyone with its key can take the stake."];

@@ -122,6 +122,9 @@ mod tests {
         assert_eq!(withdrawal.from.name, format!("Validator {SOURCE}"));
         assert_eq!(withdrawal.to.address, Some(checksum_address(&OWNER)));
         assert_eq!(sheet(Action::ForceExit).to, withdrawal.to);
+        for exit in [sheet(Action::ForceExit), for_unchecked_exit("7", None)] {
+            assert!(exit.effect.ends_with("through the Izar upgrade."), "{}", exit.effect);
+        }
         assert_eq!(sheet(Action::Move(key(TARGET))).to.name, format!("Validator {TARGET}"));
         assert_eq!(sheet(Action::Compound).amount, None);
         assert!(sheet(Action::Compound).effect.contains("Nothing is paid out below 2048 ETH"));

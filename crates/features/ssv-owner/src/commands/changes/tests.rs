@@ -91,6 +91,12 @@ fn transaction_without_use_or_with_unknown_facts_is_refused() {
 }
 
 #[test]
+fn exit_warns_that_it_rules_out_staying_through_izar() {
+    let decision = rules::exit(&running(), &[(KEY, Standing::Active)]).unwrap();
+    assert!(decision.warnings[0].contains("through the Izar upgrade"), "{:?}", decision.warnings);
+}
+
+#[test]
 fn only_payments_send_ether_and_only_risks_need_a_phrase() {
     let one_left = [(OTHER, Standing::Exiting), (KEY, Standing::Active)];
     let missing = 80 * DAY_WEI;
