@@ -65,7 +65,7 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::error::ErrorCode;
 use hearth_api::message::Role;
 use hearth_api::view::Mode;
-use hearth_remote::Login;
+use hearth_remote::{Login, Service};
 use tauri::{App, AppHandle, Manager, RunEvent};
 use tauri_plugin_window_state::StateFlags;
 
@@ -231,8 +231,16 @@ async fn start_node(app: AppHandle) {
     match Client::connect(launcher.folder(), Role::Window).await {
         // The node is already running. Supervise it, unless a service does that.
         Ok(mut node) => {
-            let view = node.status(StatusRequest {}).await;
-            if view.is_ok_and(|view| view.node.mode == Mode::WhileSignedIn) {
+            let needs_supervision = match node.status(StatusRequest {}).await {
+                Ok(view) => view.node.mode == Mode::WhileSignedIn,
+                // A node of another version doesn't say what started it. It may be an update on
+                // trial, which can only be rolled back after a crash if something starts it again.
+                Err(error) if error.code.is_version_mismatch() => {
+                    launcher.service().await != Some(Service::On)
+                }
+                Err(_) => false,
+            };
+            if needs_supervision {
                 launcher.adopt();
             }
         }

@@ -70,6 +70,8 @@ pub(crate) struct NodeConnection {
     refresh: mpsc::Sender<()>,
     /// Latest view of the node.
     pub(crate) view: watch::Receiver<Option<Arc<NodeView>>>,
+    /// Whether the node responds, but has another API version. There's no view then.
+    pub(crate) has_other_version: watch::Receiver<bool>,
 }
 
 /// The other end of [`NodeConnection`], which the background task owns.
@@ -78,6 +80,8 @@ pub(crate) struct ConnectionDriver {
     refresh: mpsc::Receiver<()>,
     /// Publishes the latest view to [`NodeConnection::view`].
     latest_view: watch::Sender<Option<Arc<NodeView>>>,
+    /// Publishes [`NodeConnection::has_other_version`].
+    mismatch: watch::Sender<bool>,
 }
 
 impl NodeConnection {
@@ -86,9 +90,10 @@ impl NodeConnection {
     pub(crate) fn new(endpoint: Endpoint) -> (Self, ConnectionDriver) {
         let (refresh, requests) = mpsc::channel(1);
         let (seen, view) = watch::channel(None);
+        let (mismatch, has_other_version) = watch::channel(false);
         (
-            Self { refresh, view },
-            ConnectionDriver { endpoint, refresh: requests, latest_view: seen },
+            Self { refresh, view, has_other_version },
+            ConnectionDriver { endpoint, refresh: requests, latest_view: seen, mismatch },
         )
     }
 
@@ -129,7 +134,14 @@ impl Ask for LocalNode<'_> {
 pub(crate) async fn run_connection(mut source: ConnectionDriver, send: impl Fn(ConnectionEvent)) {
     let began = Instant::now();
     loop {
-        let error = match source.endpoint.connect().await.and_then(Client::follow) {
+        let connected = source.endpoint.connect().await.and_then(Client::follow);
+        let is_mismatch = connected.as_ref().is_err_and(|error| error.code.is_version_mismatch());
+        source.mismatch.send_replace(is_mismatch);
+        if is_mismatch {
+            source.latest_view.send_replace(None);
+        }
+
+        let error = match connected {
             Ok(subscription) => {
                 send(ConnectionEvent::Connected);
                 forward_view_changes(&mut source, subscription, &send).await

@@ -1,7 +1,8 @@
 //! Desktop notifications: one when an alert begins or gets worse, and one when it's over.
 //!
 //! The alerts come from the node's status snapshot (its *view*). The app adds its own alert when
-//! the node, or the server that it runs on, stops responding.
+//! the node, or the server that it runs on, stops responding, and when the node runs another
+//! version.
 //!
 //! [`Notifier::update`] decides what to show, without any I/O, and [`Desktop`] shows it. Nothing
 //! else waits for either of them.
@@ -29,6 +30,8 @@ const UNRESPONSIVE_AFTER_MS: u64 = 60_000;
 const UNRESPONSIVE_KEY: &str = "silence";
 /// The key of the alert that says that the node's server can't be reached.
 const UNREACHABLE_KEY: &str = "unreachable";
+/// The key of the alert that says that the node has another API version.
+const OTHER_VERSION_KEY: &str = "version";
 /// Without this limit, a compromised server could fill the desktop with notifications.
 const MAX_NOTIFICATIONS_PER_MINUTE: usize = 20;
 
@@ -72,6 +75,8 @@ pub(crate) struct Notifier {
     /// The alerts that have been announced and aren't over yet.
     alerts: AlertDiff<AlertText>,
     paused_until_ms: u64,
+    /// Whether the node responds, but has another API version and so sends no view.
+    has_other_version: bool,
     /// When the node last had an up-to-date view, or when this notifier was first updated.
     last_response_ms: Option<u64>,
     /// How long a node on a server, or the server itself, has been unresponsive.
@@ -89,6 +94,10 @@ impl Notifier {
     /// Holds back new alerts until this time.
     pub(crate) fn pause_until(&mut self, ms: u64) {
         self.paused_until_ms = ms;
+    }
+
+    pub(crate) const fn set_other_version(&mut self, has_other_version: bool) {
+        self.has_other_version = has_other_version;
     }
 
     fn is_paused(&self, now_ms: u64) -> bool {
@@ -123,7 +132,8 @@ impl Notifier {
         // If the SSH link is up but no recent view has arrived, the node is at fault. The outage is
         // only reported once it has lasted a while.
         let suspect = if link.phase == Phase::Connected { Silent::Node } else { Silent::Server };
-        let missing = if fresh.is_none() { Some(suspect) } else { None };
+        let responds = fresh.is_some() || self.has_other_version;
+        let missing = if responds { None } else { Some(suspect) };
         let silent = self.outage.observe(now_ms, missing);
         let mut updates = self.diff_alerts(now_ms, fresh, silent);
 
@@ -150,6 +160,10 @@ impl Notifier {
             Some(view) => {
                 self.last_response_ms = Some(now_ms);
                 self.alerts_in(view)
+            }
+            None if self.has_other_version => {
+                self.last_response_ms = Some(now_ms);
+                self.alerts_of_other_version()
             }
             None => self.alerts_without_view(silent),
         };
@@ -205,6 +219,21 @@ impl Notifier {
             };
             alerts.extend(self.alerts.entry_for(alert, describe));
         }
+        alerts
+    }
+
+    /// The alerts while the node has another version. Its own alerts stay as they were.
+    fn alerts_of_other_version(&self) -> BTreeMap<AlertKey, (Severity, AlertText)> {
+        let mut alerts = self.alerts.reported_alerts().clone();
+        alerts.remove(UNRESPONSIVE_KEY);
+        alerts.remove(UNREACHABLE_KEY);
+
+        let what = AlertText {
+            title: text!("notification.otherVersion.title"),
+            body: text!("notification.otherVersion.text"),
+            ..AlertText::default()
+        };
+        alerts.insert(OTHER_VERSION_KEY.into(), (Severity::Warning, what));
         alerts
     }
 
@@ -439,7 +468,7 @@ mod tests {
             let cluster = json!({"id": id, "name": "Home", "stage": stage, "needed": 3, "seats": [],
                 "validators": 1, "strip": [], "effectiveness": {},
                 "health": {"flame": flame, "sentence": "", "here": 3, "spare": 0}});
-            let clusters = vec![serde_json::from_value(cluster).unwrap()];
+            let clusters = vec![hearth_testkit::cluster_with(&cluster)];
 
             let mut notifier = Notifier::default();
             notifier.update(1_000, Some(&view(1_000, vec![outage.clone()])));
@@ -565,7 +594,7 @@ mod tests {
                 "needed": 3, "seats": [], "validators": 1, "next_duty": null, "strip": strip,
                 "effectiveness": {"day": null, "week": null, "month": null},
                 "health": {"flame": "ash", "sentence": "", "here": 0, "spare": 0}});
-            serde_json::from_value(cluster).unwrap()
+            hearth_testkit::cluster_with(&cluster)
         };
         let done = json!([{"slot": "3", "kind": "attester", "mark": "done", "delay": 1}]);
         let mut notifier = Notifier::default();

@@ -79,7 +79,7 @@ mod tests {
         let cluster = json!({"id": format!("0x{:064x}", 1), "name": "Family", "stage": "active", "needed": 1,
                              "seats": [seat], "validators": 1, "strip": [], "effectiveness": {},
                              "health": NodeView::default().health});
-        let cluster = serde_json::from_value(cluster).unwrap();
+        let cluster = hearth_testkit::cluster_with(&cluster);
         Arc::new(NodeView { seq, at_ms: seq, clusters: vec![cluster], ..NodeView::default() })
     }
 

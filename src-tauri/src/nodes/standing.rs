@@ -61,6 +61,8 @@ pub(crate) struct Observation {
     pub(crate) server: Option<String>,
     /// The latest view, however old.
     pub(crate) view: Option<Arc<NodeView>>,
+    /// Whether the node responds, but has another API version. There's no view then.
+    pub(crate) has_other_version: bool,
     pub(crate) link: Option<LinkState>,
     pub(crate) absence: Option<Absence>,
 }
@@ -112,6 +114,7 @@ impl Observation {
                 State::Unreachable
             }
             Some(Phase::Failed { .. } | Phase::Asking { .. }) => State::SignedOut,
+            Some(Phase::Connected) | None if self.has_other_version => State::NeedsYou,
             Some(Phase::Connected) | None => match self.absence {
                 // A node without keys may still have run Ethereum clients for the others.
                 Some(Absence::Unused) if self.view.as_deref().is_none_or(has_no_work) => {
@@ -127,7 +130,6 @@ impl Observation {
 
 fn judge_view(view: &NodeView) -> Standing {
     let setup = view.node.setup.as_ref();
-    // An older node has no setup steps, so it can't show that it has no seat in a plan.
     let has_no_plan = setup.is_some_and(|setup| {
         setup.committee.is_none() && step_is(setup, SetupStepKind::Plan, SetupStepState::Open)
     });
@@ -189,20 +191,18 @@ pub(crate) mod tests {
     use hearth_api::setup::SetupStep;
     use hearth_api::setup::SetupStepKind::{Backup, Deposit, FirstDuty, Plan, Words};
     use hearth_api::setup::SetupStepState::{Later, Open, Running, Waiting};
+    use hearth_api::view::ClusterView;
     use hearth_remote::Problem;
-    use serde_json::json;
+    use hearth_testkit::cluster_view;
 
     use super::*;
 
-    /// A node with one cluster, whose view is from time zero. It has no setup steps, like an older
-    /// node.
+    /// A node with one cluster, whose view is from time zero. It has no setup steps.
     pub(crate) fn running(server: Option<&str>, state: HealthState, sentence: &str) -> Observation {
         let mut view = NodeView::default();
         (view.health.state, view.health.sentence) = (state, sentence.into());
         view.node.tasks = Some(Vec::new());
-        let cluster = json!({"id": format!("0x{:064x}", 1), "name": "Home", "stage": "active", "needed": 3,
-                             "seats": [], "validators": 1, "strip": [], "effectiveness": {}, "health": view.health});
-        view.clusters = vec![serde_json::from_value(cluster).unwrap()];
+        view.clusters = vec![ClusterView { health: view.health.clone(), ..cluster_view() }];
 
         Observation {
             server: server.map(str::to_owned),

@@ -223,6 +223,7 @@ mod tests {
     use hearth_api::updates::ReleaseView;
     use hearth_api::view::{NodeState, STALE_MS};
     use hearth_status::judge;
+    use hearth_testkit::cluster_with;
     use serde_json::json;
 
     use super::*;
@@ -242,7 +243,7 @@ mod tests {
         };
         let mut view = NodeView { at_ms: 1_000, ..NodeView::default() };
         view.node.state = NodeState::Running;
-        view.clusters = serde_json::from_value((1..=clusters).map(cluster).collect()).unwrap();
+        view.clusters = (1..=clusters).map(|number| cluster_with(&cluster(number))).collect();
         judge(view).into_view()
     }
 

@@ -73,10 +73,24 @@ fn node_tray(node: &Observation, now_ms: u64, paused: bool) -> TrayModel {
         }
     }
 
+    if node.has_other_version {
+        return with_other_version(tray);
+    }
     match &node.link {
         Some(link) => with_server(tray, &link.phase),
         None => tray,
     }
+}
+
+/// Asks for attention, because the app can't read the status of a node of another version.
+fn with_other_version(mut tray: TrayModel) -> TrayModel {
+    let state = text!("tray.otherVersion");
+    tray.icon = Icon::Health(HealthState::NeedsYou);
+    tray.tooltip = text!("tray.tooltip", state);
+    if let Some(MenuLine::Item(status, _)) = tray.menu.first_mut() {
+        *status = state;
+    }
+    tray
 }
 
 /// Removes the alarm from a node that has no duties to miss yet.
@@ -160,6 +174,17 @@ mod tests {
             let tray = combined(&[unused_local(), healthy(1, "office"), attic], 0, false);
             let first_line = tray.tooltip.lines().next().unwrap();
             assert_eq!((tray.icon, first_line), (icon, format!("Hearth: {tooltip}").as_str()));
+        }
+    }
+
+    #[test]
+    fn node_of_another_version_asks_for_attention() {
+        let local = Observation { has_other_version: true, ..Observation::default() };
+        let server = Observation { view: None, has_other_version: true, ..healthy(2, "attic") };
+        for nodes in [vec![local], vec![unused_local(), healthy(1, "office"), server]] {
+            let tray = combined(&nodes, 0, false);
+            assert_eq!(tray.icon, Icon::Health(HealthState::NeedsYou));
+            assert!(tray.tooltip.contains("different versions"), "{}", tray.tooltip);
         }
     }
 

@@ -32,6 +32,7 @@ impl Notifiers {
         for node in watched {
             let notifier = self.0.entry(node.id).or_default();
             notifier.pause_until(paused_until_ms);
+            notifier.set_other_version(node.has_other_version);
             let updates = match &node.link {
                 Some(link) => notifier.update_remote(now_ms, node.view.as_deref(), link),
                 None => notifier.update(now_ms, node.view.as_deref()),
@@ -72,7 +73,7 @@ mod tests {
 
     fn server(id: u64, name: &str, absence: Option<Absence>) -> Observation {
         let link = Some(link(Phase::Connected));
-        Observation { id, server: Some(name.into()), view: None, link, absence }
+        Observation { id, server: Some(name.into()), link, absence, ..Observation::default() }
     }
 
     // Shows: separate-nodes
@@ -88,6 +89,18 @@ mod tests {
         assert_eq!(
             during_silence(&[Observation::default()]),
             ["0 silence | Your Hearth node isn't responding"]
+        );
+    }
+
+    #[test]
+    fn node_of_another_version_is_not_reported_as_silent() {
+        let nodes = [Observation::default(), server(7, "attic", None)];
+        assert_eq!(
+            during_silence(&nodes.map(|node| Observation { has_other_version: true, ..node })),
+            [
+                "0 version | This computer: The app and your node are on different versions",
+                "7 version | attic: The app and your node are on different versions",
+            ]
         );
     }
 

@@ -23,6 +23,8 @@ mod seed_split;
 mod seeds;
 mod uplink;
 mod vectors;
+#[cfg(feature = "view")]
+mod view;
 
 use std::ffi::OsStr;
 use std::fmt::Display;
@@ -33,8 +35,6 @@ use std::process::Command;
 #[cfg(unix)]
 use std::process::Stdio;
 
-#[cfg(feature = "view")]
-use hearth_api::view::{ClusterStage, ClusterView};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root, ScheduledFork,
     UnixMillis,
@@ -48,6 +48,8 @@ pub use marks::{LATE, NEVER_REPEAT};
 pub use seeds::seeds;
 pub use uplink::Uplink;
 pub use vectors::{own_vectors, vector, vector_json, vectors};
+#[cfg(feature = "view")]
+pub use view::{cluster_view, cluster_with, view_with, with_fields};
 
 /// [`LATE`] if a timeout has caused the failure, for assertions that also fail for other reasons.
 pub const fn late_if(has_timed_out: bool) -> &'static str {
@@ -174,49 +176,4 @@ pub fn chain_spec(fork: ForkName, slots_per_epoch: u64) -> ChainSpec {
 #[track_caller]
 pub fn operator(position: u8) -> OperatorIndex {
     OperatorIndex::new(position).expect("a cluster has this position")
-}
-
-/// Cluster with an active validator and without operators. Signing takes three operators.
-#[cfg(feature = "view")]
-pub fn cluster_view() -> ClusterView {
-    ClusterView {
-        needed_until_ms: None,
-        pause: None,
-        resumes_ms: None,
-        another_signs: false,
-        gloas: hearth_api::view::GloasView::default(),
-        id: hearth_types::LockHash::new([1; 32]),
-        name: "four".into(),
-        stage: ClusterStage::Active,
-        refuses: None,
-        silent: false,
-        needed: 3,
-        threshold: 3,
-        seats: Vec::new(),
-        validators: 1,
-        slashed: 0,
-        signed_elsewhere: 0,
-        waiting_validators: 0,
-        doppelganger: None,
-        other_chain: 0,
-        leaving: None,
-        fee_wish: None,
-        absences: Default::default(),
-        features: None,
-        ignores_builder_urls: false,
-        is_committee: false,
-        for_customers: false,
-        asks_disclosure: false,
-        shared: None,
-        budget: None,
-        deposit: Default::default(),
-        next_duty: None,
-        upcoming: Default::default(),
-        strip: Vec::new(),
-        effectiveness: Default::default(),
-        earnings: Default::default(),
-        router: Default::default(),
-        diversity: Default::default(),
-        health: Default::default(),
-    }
 }

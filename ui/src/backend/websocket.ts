@@ -1,4 +1,4 @@
-import { LEVEL, PROTOCOL, type ClientMessage, type ServerMessage, type WalletResult } from "$api";
+import { API_VERSION, PROTOCOL, type ClientMessage, type ServerMessage, type WalletResult } from "$api";
 
 import { systemClock, type Clock } from "../lib/clock";
 import type { Backend, CommandName, BackendEvent, ReplyTo, RequestOf } from "./backend";
@@ -112,7 +112,7 @@ export class WebSocketBackend implements Backend {
     const socket = this.open(this.url);
     this.#socket = socket;
     socket.onopen = () => {
-      this.#send({ hello: { protocol: PROTOCOL, build: __APP_VERSION__, level: LEVEL, role: "window" } });
+      this.#send({ hello: { protocol: PROTOCOL, build: __APP_VERSION__, level: API_VERSION, role: "window" } });
     };
     socket.onmessage = ({ data }: MessageEvent<unknown>) => {
       this.#handleMessage(data);
@@ -145,7 +145,7 @@ export class WebSocketBackend implements Backend {
       this.#removePending(message.reply.id)?.resolve(message.reply.reply);
     } else if ("failed" in message) {
       const { id, error } = message.failed;
-      if (id === null) this.#onEvent?.({ kind: "lost", error });
+      if (id === null || id === this.#subscriptionId) this.#onEvent?.({ kind: "lost", error });
       else this.#removePending(id)?.reject(new Failure(error));
     } else if (message.event.id === this.#subscriptionId) {
       this.#onEvent?.({ kind: "event", event: message.event.event });

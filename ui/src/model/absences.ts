@@ -1,23 +1,9 @@
 // An absence is planned downtime: a period offline that an operator has asked the others to agree to.
 
-import type { AbsencesView, ClusterView, OperatorAbsence } from "$api";
+import type { OperatorAbsence } from "$api";
 
 import { when } from "../lib/format";
 import { t } from "../lib/messages";
-
-export const NO_ABSENCES: AbsencesView = {
-  current: [],
-  request: null,
-  drills: [],
-  contacts: [],
-  informed: [],
-  signed: null,
-};
-
-/** Returns a cluster's absences. Older nodes don't report any. */
-export function absencesOf({ absences = NO_ABSENCES }: Partial<Pick<ClusterView, "absences">>): AbsencesView {
-  return absences;
-}
 
 /** Describes an absence in a sentence, which depends on whether the other operators have agreed to it yet. */
 export function absenceSentence({ agreed, reason, until_ms: untilMs }: OperatorAbsence, nowMs: number): string {

@@ -73,16 +73,12 @@ export class App {
   readonly #tasks = $derived.by(() => {
     const { view, stale, minuteMs: nowMs } = this.node;
     if (view === null || stale) return [];
-    const { keys, operatorKey, asksAwake } = this.custody;
     return tasksIn({
       view,
       nowMs,
-      keys,
-      operatorKey,
+      keys: this.custody.keys,
       validators: this.validators.all,
       forming: this.newCluster.unfinished,
-      asksAwake,
-      asks: !this.demo,
       ownerOf: (cluster) => this.withdrawalOwners.of(cluster),
       ownSeatsOf: (cluster) => this.ownComputers.seats.inCluster(cluster),
       nodeOf: (cluster, seat) => this.nodes.on(this.ownComputers.seats.nodeIn(cluster.id, seat)),

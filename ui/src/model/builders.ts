@@ -1,17 +1,12 @@
 // Which builders a cluster's operators use, and adding another operator's builders to the user's own list. Builders are
 // compared by host, because that's the part that the operators sign. An *origin* is a URL's scheme, host and port.
 
-import type { BuilderSupport, BuildersView, ClusterView } from "$api";
+import type { BuilderSupport, ClusterView } from "$api";
 
 import { t } from "../lib/messages";
 import type { SettingsModel } from "./settings.svelte";
 
 type Quorum = Pick<ClusterView, "threshold"> & { seats: readonly unknown[] };
-
-/** Older nodes don't report a cluster's builders, and the oldest have no `gloas` field at all. */
-export function buildersOf({ gloas }: Partial<ClusterView>): BuildersView | undefined {
-  return gloas?.builders;
-}
 
 /** Formats a builder's count, as in "1 of 4 operators, 3 needed". */
 export function builderCount({ listed_by, unknown }: BuilderSupport, { seats, threshold }: Quorum): string {

@@ -91,8 +91,7 @@ export class ChannelsModel {
       const reply = await work();
       this.channels = reply.channels;
       this.settings = reply.telling;
-      // Nodes of earlier versions do not report it.
-      this.heartbeat = reply.heartbeat ?? null;
+      this.heartbeat = reply.heartbeat;
       this.done = doing;
       return true;
     } catch (thrown) {

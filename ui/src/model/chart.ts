@@ -1,9 +1,6 @@
 import type { NetworkView, Tally } from "$api";
 
-/**
- * The share of duties that are known to be done, in thousandths, or `null` if there were no duties. Older nodes don't
- * report `unknown`.
- */
+/** The share of duties that are known to be done, in thousandths, or `null` if there were no duties. */
 export function permille({
   done,
   missed,

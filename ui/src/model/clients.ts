@@ -14,7 +14,7 @@ export const CLIENTS_STEPS = [
 
 export const CLIENTS_TAB: Route = { name: "settings", tab: "clients" };
 
-/** Returns the clients that Hearth runs, if any. Older nodes don't report this field. */
+/** Returns the clients that Hearth runs, if any. */
 export function clientsOf(view: NodeView | null): ClientsView | null {
   return view?.node.clients ?? null;
 }

@@ -17,9 +17,19 @@ export type Connection = {
 
 export const noConnection: Connection = { view: null, lost: null, gap: false };
 
+/** Which side is older, if the error says that the app and the node have different API versions. */
+export function olderSide(error: UiError | null): "app" | "node" | null {
+  if (error?.code === "node_too_old") return "node";
+  return error?.code === "program_too_old" ? "app" : null;
+}
+
 /** Returns the state after a backend event. If the event has no effect, this is the same object. */
 export function applyEvent(connection: Connection, received: BackendEvent): Connection {
-  if (received.kind === "lost") return { ...connection, lost: received.error };
+  if (received.kind === "lost") {
+    // The last view says nothing about a node that has come back in another version.
+    const known = olderSide(received.error) === null ? connection : noConnection;
+    return { ...known, lost: received.error };
+  }
   if (received.kind === "connected") return connection.lost === null ? connection : { ...connection, lost: null };
 
   const { event } = received;

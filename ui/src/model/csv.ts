@@ -5,7 +5,7 @@ import type { Coin, DutyRecord, EarnedDay, SharedMember } from "$api";
 import { count, t } from "../lib/messages";
 import { exact } from "../lib/money";
 import { markOf } from "./chain";
-import { hasEstimate, type ValidatorRow } from "./validator-table";
+import type { ValidatorRow } from "./validator-table";
 
 const DUTY_COLUMNS = [
   "cluster",
@@ -125,7 +125,7 @@ export function earningsCsv(
       ...amounts,
       unknown,
       new Date(sinceMs).toISOString(),
-      accuracyNote(unknown, hasEstimate(earned)),
+      accuracyNote(unknown, earned.estimated === true),
       ...(isMember ? [totalStake, gwei, withdrawn].map(ownShare) : []),
     ];
   });

@@ -8,16 +8,10 @@ import { accountPageOf } from "./paid-fees";
 
 /** Whether the node supports a feature for this cluster. */
 export function has(
-  cluster: Partial<Pick<ClusterView, "features" | "is_committee" | "for_customers" | "shared">>,
+  cluster: Pick<ClusterView, "features"> & Partial<Pick<ClusterView, "for_customers" | "shared">>,
   feature: Feature,
 ): boolean {
-  return cluster.features?.includes(feature) ?? isSupportedByOlderNode(feature, cluster.is_committee ?? false);
-}
-
-/** Older nodes don't list their features, so infer them from the kind of cluster. */
-function isSupportedByOlderNode(feature: Feature, isCommittee: boolean): boolean {
-  if (feature === "signing_history") return true;
-  return feature === "operator_key" ? isCommittee : !isCommittee;
+  return cluster.features.includes(feature);
 }
 
 /**

@@ -45,8 +45,6 @@ export class FormingModel {
   /** Error of the last refresh. */
   refreshError = $state.raw<UiError | null>(null);
   busy = $state(false);
-  /** The number of the seat (an operator's place in the cluster) whose invitation is shown as a QR code. */
-  codeOf = $state<number | null>(null);
   /** Whether the planning form is currently asking for the operator's name. */
   asksName = $state(false);
   /**
@@ -67,10 +65,11 @@ export class FormingModel {
     readonly clock: Clock,
   ) {}
 
-  /** Call this when a screen opens. It clears the previous screen's error and QR code, and refreshes. */
+  /** Call this when a screen opens. It clears the previous screen's error, and refreshes. */
   open(): this {
     this.error = null;
-    void this.show(null);
+    this.#lastOutdatedRefresh = this.#refreshCount;
+    void this.refresh();
     return this;
   }
 
@@ -84,7 +83,7 @@ export class FormingModel {
   async refresh(): Promise<void> {
     const refresh = ++this.#refreshCount;
     try {
-      const { forming } = await this.backend.call("forming", { code_of: this.codeOf });
+      const { forming } = await this.backend.call("forming", {});
       if (refresh <= this.#lastOutdatedRefresh) return;
       this.#lastOutdatedRefresh = refresh;
       this.forming = forming;
@@ -111,13 +110,6 @@ export class FormingModel {
     } finally {
       this.busy = false;
     }
-  }
-
-  /** Shows the QR code of a seat's invitation, or hides it for `null`. */
-  async show(seat: number | null): Promise<void> {
-    this.codeOf = seat;
-    this.#lastOutdatedRefresh = this.#refreshCount;
-    await this.refresh();
   }
 }
 

@@ -1,7 +1,7 @@
 // Helpers for changing a cluster's operators or renewing its key shares. Every such change creates a new generation of
 // key shares for the same validator keys. All operators then switch to the new shares, and destroy their old ones.
 
-import type { ClusterChangeView, ClusterView, Forming, InviteReply, KeyGeneration, KeysReply, KeySwitch } from "$api";
+import type { ClusterView, InviteReply, KeyGeneration, KeysReply } from "$api";
 
 import { count, t } from "../lib/messages";
 import { unreachable } from "../lib/unreachable";
@@ -26,29 +26,6 @@ export function keyChangeWords(change: KeyChange, name: string): { label: string
   }
 }
 
-/** Returns the earlier generations of key shares. Older nodes don't report them. */
-export function earlierIn(keys: Partial<KeysReply>): readonly KeyGeneration[] {
-  return keys.earlier ?? [];
-}
-
-/**
- * Returns the operators who haven't stopped using their old key shares, which keeps the new ones from signing. Older
- * nodes don't report them.
- */
-export function unstoppedIn({ unstopped = [] }: Partial<Pick<KeyGeneration, "unstopped">>): readonly number[] {
-  return unstopped;
-}
-
-/** Returns the pending switch to new key shares, if any. Older nodes don't report it. */
-export function switchIn(keys: Partial<KeysReply>): KeySwitch | null {
-  return keys.switch ?? null;
-}
-
-/** Returns the change that's being made to an existing cluster, or `null` if a new cluster is being set up. */
-export function changeIn(forming: Partial<Forming>): ClusterChangeView | null {
-  return forming.change ?? null;
-}
-
 /**
  * Returns the id under which the node lists a cluster after a change. That's the `old` id until all operators have
  * switched to the new key shares, and `formed` afterwards. `own` is this node's list of clusters.
@@ -58,26 +35,22 @@ export function changedCluster(old: string, formed: string, own: readonly Pick<C
 }
 
 /** Whether an invitation is about the change of an existing cluster. */
-export function isChange(invite: Partial<InviteReply>): boolean {
-  return (invite.change ?? null) !== null;
+export function isChange(invite: Pick<InviteReply, "change">): boolean {
+  return invite.change !== null;
 }
 
 /**
  * Whether an invitation brings this operator into a cluster that they aren't in yet. Existing operators have already
  * decided what their nodes report to the others. `own` is this node's list of clusters.
  */
-export function isNewcomer(invite: Partial<InviteReply>, own: readonly Pick<ClusterView, "id">[]): boolean {
+export function isNewcomer(invite: Pick<InviteReply, "change">, own: readonly Pick<ClusterView, "id">[]): boolean {
   return !own.some(({ id }) => id === invite.change);
 }
 
 /**
- * Describes where the key shares are stored and, if they're `sealed`, that only this computer can unlock them. Older
- * nodes don't report `backups`.
+ * Describes where the key shares are stored and, if they're `sealed`, that only this computer can unlock them.
  */
-export function custody({
-  sealed,
-  backups = [],
-}: Pick<KeysReply, "sealed"> & Partial<Pick<KeysReply, "backups">>): string {
+export function custody({ sealed, backups }: Pick<KeysReply, "sealed" | "backups">): string {
   const places = backups.length === 0 ? t("keys.hereOnly") : count("keys.hereAndBackups", backups.length);
   return sealed ? `${places} ${t("keys.opensHere")}` : places;
 }

@@ -114,8 +114,8 @@ export class LogModel {
     }
   }
 
-  /** Stores any explanations that are new. Older nodes don't send any. */
-  #addExplanations({ explanations = [] }: Partial<Pick<LogsReply, "explanations">>): void {
+  /** Stores any explanations that are new. */
+  #addExplanations({ explanations }: LogsReply): void {
     const found = explanations.filter(({ event }) => !this.explanations.some((known) => known.event === event));
     if (found.length > 0) this.explanations = [...this.explanations, ...found];
   }

@@ -2,7 +2,15 @@ import type { ClusterView, FailedCluster, Health, NodeView } from "$api";
 
 import type { Backend } from "../backend/backend";
 import type { Clock } from "../lib/clock";
-import { applyEvent, isMinorChange, isStale, noConnection, shownHealth, type Connection } from "./connection";
+import {
+  applyEvent,
+  isMinorChange,
+  isStale,
+  noConnection,
+  olderSide,
+  shownHealth,
+  type Connection,
+} from "./connection";
 import { hasNoSpare, restartSentence } from "./restart";
 import { defaultCluster } from "./features";
 
@@ -52,6 +60,8 @@ export class NodeModel {
       : restartSentence(this.view.node, this.#nowMs),
   );
   readonly lost = $derived(this.#connection.lost);
+  /** Which side is older, if the versions differ. The node can then only be stopped, restarted and updated. */
+  readonly olderSide = $derived(olderSide(this.#connection.lost));
   /** Whether the window still waits for the first response. */
   readonly opening: boolean;
   /** Whether the node has a cluster, even one that does not run. */

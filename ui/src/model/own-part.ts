@@ -10,7 +10,7 @@ import type { ClusterView, NodeView, OwnPart, OwnVotes, SsvOperatorView } from "
 import { permille } from "./chart";
 import { has } from "./features";
 
-/** Returns the node's SSV operator, or `{}` if it has none. Older nodes only send some of the fields. */
+/** Returns the node's SSV operator, or `{}` if it has none. */
 export function partialOperator(view: NodeView | null): Partial<SsvOperatorView> {
   return view?.node.ssv_operator ?? {};
 }

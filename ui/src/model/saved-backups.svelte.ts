@@ -3,7 +3,6 @@
 
 import type { ClusterView } from "$api";
 
-import { signaturesNeeded } from "./share";
 import type { PageStorage } from "./storage";
 
 export type SavedBackup = {
@@ -72,7 +71,7 @@ export class SavedBackups {
       onDrive(drive).filter((one) => !this.#isOwn(one, cluster)).length;
 
     return distinct(backups.map(({ path }) => driveOf(path)))
-      .filter((drive) => othersOn(drive) + 1 >= signaturesNeeded(cluster))
+      .filter((drive) => othersOn(drive) + 1 >= cluster.threshold)
       .map((drive) => ({
         drive,
         seats: onDrive(drive)

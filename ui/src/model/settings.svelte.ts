@@ -30,10 +30,9 @@ export class SettingsModel {
     readonly cluster: string | null = null,
   ) {}
 
-  /** Whether a command-line flag overrides this setting. Older nodes don't report that. */
+  /** Whether a command-line flag overrides this setting. */
   isGiven(name: keyof NodeSettings): boolean {
-    const { command_line: given = [] }: Partial<SettingsReply> = this.reply ?? {};
-    return given.includes(name);
+    return this.reply?.command_line.includes(name) ?? false;
   }
 
   /** Whether an optional setting has a value, either saved or from the command line. */

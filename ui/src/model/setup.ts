@@ -3,7 +3,7 @@ import type { NodeView, SetupStepKind, SetupView } from "$api";
 import type { Route } from "../lib/router";
 import { unreachable } from "../lib/unreachable";
 
-/** Returns the setup steps that lead to the first duty. `null` for older nodes, and while a node opens its clusters. */
+/** Returns the setup steps that lead to the first duty. `null` while a node opens its clusters. */
 export function setupOf(view: NodeView | null): SetupView | null {
   return view?.node.setup ?? null;
 }

@@ -96,11 +96,6 @@ function concernsOperator(kind: AlertKind, operator: number): boolean {
   }
 }
 
-/** Returns how many operators must sign an exit or a new fee recipient. Older nodes don't report `threshold`. */
-export function signaturesNeeded({ needed, threshold }: Pick<ClusterView, "needed" | "threshold">): number {
-  return threshold > 0 ? threshold : needed;
-}
-
 /** Summarizes the health of a cluster, or of the whole node, in one line for a chat. */
 export function statusForChat(cluster: ClusterView | null, health: Health, atMs: number): string {
   const name = cluster?.name ?? t("app.name");

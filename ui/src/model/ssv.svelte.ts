@@ -52,13 +52,12 @@ export class SsvModel {
     this.#isStarting = false;
   }
 
-  /** Turns on alerts for an account. Older nodes don't know this command, but already turn them on for the preview. */
+  /** Turns on alerts for an account. */
   async adopt(account: string | null): Promise<void> {
     try {
       if (account !== null) await this.backend.call("ssv_follow", { account });
     } catch (thrown) {
-      const error = asUiError(thrown);
-      if (error.code !== "unknown_command") this.error = error;
+      this.error = asUiError(thrown);
     }
   }
 

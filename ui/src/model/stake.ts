@@ -10,9 +10,9 @@ import {
   type StakeView,
 } from "$api";
 
-/** Returns the node's stake transactions, with empty defaults for older nodes. */
-export function stakeOf(view: { node: Partial<Pick<NodeView["node"], "stake">> } | null): StakeView {
-  return { requests: [], announced: [], unannounced: [], lido: null, ...view?.node.stake };
+/** Returns the node's stake transactions, which are empty until it has responded. */
+export function stakeOf(view: NodeView | null): StakeView {
+  return view?.node.stake ?? { requests: [], announced: [], unannounced: [], lido: null };
 }
 
 /** Whether another transaction of the same kind would be a duplicate. */

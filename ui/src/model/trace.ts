@@ -19,8 +19,7 @@ export type Step =
 export function steps(duty: DutyRecord): Step[] {
   const { trace, outcome } = duty;
   const times: Record<DutyStage, number | null> = {
-    // Nodes of earlier versions do not report it.
-    fetch: typeof trace.fetched_ms === "number" ? trace.fetched_ms : null,
+    fetch: trace.fetched_ms,
     agree: trace.agreed_ms,
     sign: trace.signed_ms,
     collect: trace.complete_ms,

@@ -1,4 +1,4 @@
-import type { Earned, TrendsReply, ValidatorFigures } from "$api";
+import type { TrendsReply, ValidatorFigures } from "$api";
 
 import { permille } from "./chart";
 import { DAY_MS } from "./trends.svelte";
@@ -28,19 +28,12 @@ const SORT_VALUES = {
 export type Column = keyof typeof SORT_VALUES;
 export type Order = { by: Column; descending: boolean };
 
-/**
- * Whether some rewards are estimated. Older nodes don't report this, but estimate after every deposit or consolidation.
- */
-export function hasEstimate({ deposited, moved, estimated }: Earned): boolean {
-  return estimated ?? (Number(deposited) > 0 || Number(moved) > 0);
-}
-
 /** Joins validators with their figures. `trends` has one reply per cluster. */
 export function validatorRows(validators: readonly KnownValidator[], trends: readonly TrendsReply[]): ValidatorRow[] {
   const entries = trends.flatMap(({ days, validators: all, validators_since_ms: sinceMs }) => {
     const covered = days.filter((day) => day.from_ms + DAY_MS > (sinceMs ?? 0));
     const unknownHours = covered.reduce((sum, day) => sum + day.earned.unknown_hours, 0);
-    const estimated = covered.some((day) => hasEstimate(day.earned));
+    const estimated = covered.some((day) => day.earned.estimated === true);
     return all.map((figures) => [figures.index, { figures, sinceMs, unknownHours, estimated }] as const);
   });
   const byIndex = new Map(entries);

@@ -32,7 +32,7 @@ export class Validators {
   /** Loads the settings, and the validators of these clusters. */
   async load(clusters: readonly string[]): Promise<void> {
     const load = ++this.#latestLoad;
-    // Ignore failures: older nodes don't have display settings, and a cluster that's still starting has no details.
+    // Ignore failures: a cluster that's still starting has no details.
     const display = this.backend.call("display", {}).catch(() => null);
     const details = inBatches(
       clusters,

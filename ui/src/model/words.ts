@@ -32,7 +32,7 @@ export function operatorTitle(seat: OperatorStatus): string {
   return seat.nickname !== null && seat.nickname !== "" ? seat.nickname : t("seats.operator", { number: seat.number });
 }
 
-/** Returns a summary such as "4 of 4 online". Older nodes only send the count, so the UI then builds it. */
+/** Returns a summary such as "4 of 4 online". The UI builds it if the node only sends the count. */
 export function operatorsSentence({ health, seats }: ClusterView): string {
   return health.operators ?? t("clusters.online", { here: health.here, operators: seats.length });
 }
@@ -225,7 +225,7 @@ export function fixOf(kind: AlertKind): Fix {
   }
 }
 
-/** Name of an alert kind, or its code if a newer node sent it. */
+/** Name of an alert kind, or its code if this version doesn't have that kind. */
 export function alertKindWord(code: string): string {
   const key = `alertKind.${code as AlertKind["code"]}` as const;
   return hasText(key) ? t(key) : code;

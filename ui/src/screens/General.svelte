@@ -4,7 +4,7 @@
   import Facts from "../components/Facts.svelte";
   import Folds from "../components/Folds.svelte";
   import Head from "../components/Head.svelte";
-  import { PROTOCOL } from "$api";
+  import { API_VERSION } from "$api";
   import type { AppInfo } from "../backend/backend";
   import { ago, when } from "../lib/format";
   import { t } from "../lib/messages";
@@ -51,7 +51,7 @@
           },
         ]),
     ...(info !== null && info.log !== null ? [{ term: t("about.log"), value: info.log, mono: true }] : []),
-    ...(app.preferences.technical ? [{ term: t("about.protocol"), value: String(PROTOCOL), mono: true }] : []),
+    ...(app.preferences.technical ? [{ term: t("about.protocol"), value: String(API_VERSION), mono: true }] : []),
   ]);
 </script>
 

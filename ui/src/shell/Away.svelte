@@ -6,7 +6,6 @@
   import Segmented from "../components/Segmented.svelte";
   import { howLong } from "../lib/format";
   import { t } from "../lib/messages";
-  import { absencesOf } from "../model/absences";
   import { useApp } from "../model/app.svelte";
   import { Query } from "../model/query.svelte";
 
@@ -18,7 +17,7 @@
   const isAway = $derived(
     (node.view?.clusters ?? []).some((cluster) => {
       const me = cluster.seats.find((seat) => seat.me)?.number;
-      return absencesOf(cluster).current.some(({ operator, reason }) => operator === me && reason === "announced");
+      return cluster.absences.current.some(({ operator, reason }) => operator === me && reason === "announced");
     }),
   );
 </script>

@@ -25,6 +25,7 @@
   import Header from "./Header.svelte";
   import NodeList from "./NodeList.svelte";
   import NotConnected from "./NotConnected.svelte";
+  import OtherVersion from "./OtherVersion.svelte";
   import PageTabs from "./PageTabs.svelte";
   import Palette from "./Palette.svelte";
   import PracticeBar from "./practice/PracticeBar.svelte";
@@ -68,6 +69,11 @@
     (node.view?.alerts ?? []).filter((alert) => alert.severity === "critical" && alert.recovering_since_ms === null),
   );
   const isNodeUnreachable = $derived(!node.opening && node.stale);
+  /** The older side, if a difference in versions replaces the screen. A saved server's own page needs no node. */
+  const olderSide = $derived.by(() => {
+    const managesServer = router.route.name === "server" && !shared.place.isFirstConnection;
+    return managesServer || app.server.isAway ? null : node.olderSide;
+  });
   const setup = $derived(setupOf(node.view));
   const step = $derived(shownStep(shared));
   const hasSteps = $derived(setup !== null && step !== null);
@@ -167,9 +173,13 @@
       tabindex="-1"
     >
       <ServerNotices />
-      {#if isNodeUnreachable && !app.server.isAway && router.route.name !== "server"}<NotConnected />{/if}
-      <PageTabs />
-      {#if framed}<Frame><Screen /></Frame>{:else}<Screen />{/if}
+      {#if olderSide !== null}
+        <OtherVersion older={olderSide} />
+      {:else}
+        {#if isNodeUnreachable && !app.server.isAway && router.route.name !== "server"}<NotConnected />{/if}
+        <PageTabs />
+        {#if framed}<Frame><Screen /></Frame>{:else}<Screen />{/if}
+      {/if}
     </main>
   </div>
 </div>

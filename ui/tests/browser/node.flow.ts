@@ -48,6 +48,26 @@ describe("the owner of a node", () => {
       await page.getByText("If the cluster still isn't running 10 minutes later, restart your node.").waitFor();
     }));
 
+  test("updates or restarts a node of an older version, and then sees it again", () =>
+    within({ scenario: "older-node" }, async (window) => {
+      const { page } = window;
+      await page.getByText("is older than this app.").waitFor();
+      await page.getByText("hearth validator exit").waitFor();
+
+      await page.click("button:has-text('Check for updates')");
+      await page.getByText("Checking for updates…").waitFor();
+      await window.advance(5_000);
+      await page.click("button:has-text('Update now')");
+
+      await page.click("button:has-text('Restart the node…')");
+      await page.click("dialog button:has-text('Restart at a good time')");
+      await page.locator("dialog").getByText("Don't restart").waitFor();
+
+      await window.act("lose");
+      await window.act("return");
+      await page.getByText("All is well.").first().waitFor();
+    }));
+
   test("starts a node that they stopped", () =>
     within({ scenario: "exported" }, async (window) => {
       const { page } = window;

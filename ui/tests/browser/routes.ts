@@ -15,6 +15,8 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "cluster-blind", at: "/", scenario: "blind" },
   { name: "cluster-other-network", at: "/", scenario: "other-network" },
   { name: "cluster-queued", at: "/", scenario: "queued" },
+  { name: "older-node", at: "/", scenario: "older-node" },
+  { name: "older-app", at: "/", scenario: "server:older-app" },
   { name: "cluster-unknown", at: "/clusters/0x9a" },
   { name: "cluster-left-out", at: "/clusters/0x9a", scenario: "second-network" },
   { name: "operators", at: "/operators", answer: "[role=slider]" },

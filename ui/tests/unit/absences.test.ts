@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
 import { World } from "../../src/backend/fake/world";
-import { absencesOf, absenceSentence, NO_ABSENCES } from "../../src/model/absences";
+import { absenceSentence } from "../../src/model/absences";
 import LiveDrill from "../../src/screens/drills/live/LiveDrill.svelte";
 
 const [cluster] = new World().view(START_MS).clusters;
@@ -14,7 +14,6 @@ test("an absence is described, and a request for one differs", () => {
   const absence = { operator: 1, reason: "restart" as const, from_ms: START_MS, until_ms: START_MS, agreed: true };
   expect(absenceSentence(absence, START_MS)).toMatch(/^May be offline until .*\(restart\)\.$/);
   expect(absenceSentence({ ...absence, agreed: false }, START_MS)).toMatch(/^Has requested downtime until/);
-  expect(absencesOf({})).toBe(NO_ABSENCES);
 });
 
 test("an announced absence is in the view until it ends", async () => {

@@ -3,10 +3,9 @@ import { expect, test } from "vitest";
 import { defaultCluster, has, hasPage } from "../../src/model/features";
 
 test.each<[string, Parameters<typeof has>[0], boolean[]]>([
-  ["a runner without features", { features: [], is_committee: false }, [true, false, false, false]],
-  ["a committee that states exits", { features: ["exits"], is_committee: true }, [true, true, false, false]],
-  ["a committee of an earlier node", { features: null, is_committee: true }, [true, false, true, true]],
-  ["a cluster of the first version", {}, [true, true, true, false]],
+  ["a runner without features", { features: [] }, [true, false, false, false]],
+  ["a committee that states exits", { features: ["exits"] }, [true, true, false, false]],
+  ["a committee", { features: ["operator_key", "signing_history"] }, [true, false, true, true]],
 ])("%s has only the pages of its features", (_, cluster, expected) => {
   const pages = (["duties", "exit", "slashing"] as const).map((page) => hasPage(cluster, page));
   expect([...pages, has(cluster, "operator_key")]).toEqual(expected);

@@ -94,11 +94,11 @@ test.each([
   expect(earningsCsv([{ from_ms: 0, since_ms: 0, earned }], ETHER).includes("Estimated: ")).toBe(estimated);
 });
 
-test.each(["deposited", "moved"])("an export marks the estimate of a day on which stake was %s", (field) => {
+test("an export marks the day that has an estimate", () => {
   const reply = trends(guild(), true, START_MS);
   const days = reply.days.map((day, at) => ({
     ...day,
-    earned: { ...day.earned, [field]: at === 1 ? "1000000000" : "0" },
+    earned: { ...day.earned, estimated: at === 1 },
   }));
   expect(earningsCsv(days, ETHER).match(/,"Estimated: /g)).toHaveLength(1);
   expect(validatorsCsv(validatorRows(known, [{ ...reply, days }]), ETHER)).toContain(',"Estimated: ');

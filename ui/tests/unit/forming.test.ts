@@ -5,7 +5,6 @@ import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
 import { World } from "../../src/backend/fake/world";
 import { FormingModel } from "../../src/model/forming.svelte";
-import { signaturesNeeded } from "../../src/model/share";
 import Bargain from "../../src/screens/forming/Bargain.svelte";
 import { addressIn, mayInvite } from "../../src/screens/forming/plan";
 import Reach from "../../src/screens/forming/Reach.svelte";
@@ -45,11 +44,6 @@ describe("the node gets every text that may contain an invitation", () => {
   ])("%j", (text, expected) => {
     expect(mayInvite(text)).toBe(expected);
   });
-});
-
-test("an exit needs the threshold, also with older nodes", () => {
-  expect(signaturesNeeded({ needed: 5, threshold: 3 })).toBe(3);
-  expect(signaturesNeeded({ needed: 5, threshold: 0 })).toBe(5);
 });
 
 test("a failed key ceremony is not shown after a seat changes", async () => {
@@ -130,7 +124,7 @@ test.each([
 test("the ring of a ceremony dims an absent seat, but not the own one", async () => {
   const world = new World();
   world.forming = { organizer: true, stage: "ceremony", held: true };
-  const { forming } = await new FakeBackend(world, new HeldClock()).call("forming", { code_of: null });
+  const { forming } = await new FakeBackend(world, new HeldClock()).call("forming", {});
   assert(forming !== null);
   const seats = forming.seats.map((seat) => ({ ...seat, here: seat.number === 2, named: seat.number === 4 }));
   const ring = lobbySeating({ ...forming, seats }, null);
@@ -141,7 +135,7 @@ test("the ring of a ceremony dims an absent seat, but not the own one", async ()
 test("the ring hides the others' answers until the own one, but shows at once who has gone", async () => {
   const world = new World();
   world.forming = { organizer: true, stage: "agreeing", held: true };
-  const { forming } = await new FakeBackend(world, new HeldClock()).call("forming", { code_of: null });
+  const { forming } = await new FakeBackend(world, new HeldClock()).call("forming", {});
   assert(forming !== null);
   const ringIf = (hasAgreed: (number: number) => boolean) => {
     const seats = forming.seats.map((seat) => ({ ...seat, agreed: hasAgreed(seat.number), here: seat.number !== 4 }));

@@ -113,7 +113,7 @@ test("the node can keep a computer awake that goes to sleep", () => {
 
 test("operators that did not respond are those that the node reports", () => {
   const seats = [1, 2, 3, 4].map((number) => ({ number })) as Forming["seats"];
-  const numbers = (silent: Partial<Pick<Forming, "silent">>): number[] =>
+  const numbers = (silent: Pick<Forming, "silent">): number[] =>
     silentOperators({ seats, ...silent }).map(({ number }) => number);
-  expect([numbers({ silent: [2, 4] }), numbers({ silent: [] }), numbers({})]).toEqual([[2, 4], [], []]);
+  expect([numbers({ silent: [2, 4] }), numbers({ silent: [] })]).toEqual([[2, 4], []]);
 });

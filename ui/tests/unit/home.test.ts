@@ -35,7 +35,7 @@ test("an outage only counts as part of the setup before any cluster has begun to
 
   expect(isStillInSetup(withSetup(true))).toBe(true);
   expect(isStillInSetup(withSetup(false)), "the steps of a second cluster").toBe(false);
-  expect(isStillInSetup(view), "an older node reports no steps").toBe(false);
+  expect(isStillInSetup(view), "a node that is opening its clusters reports no steps").toBe(false);
 });
 
 test("each arc faces its seat, wherever the own seat is", () => {

@@ -4,13 +4,10 @@ import {
   changedCluster,
   charonCommand,
   custody,
-  earlierIn,
   hasLeaver,
   hasNewcomer,
   isNewcomer,
   KEY_CHANGES,
-  switchIn,
-  unstoppedIn,
 } from "../../src/model/key-shares";
 
 test("replacing an operator is the first of four changes", () => {
@@ -30,7 +27,9 @@ test("custody names the places of the key shares, and where they open", () => {
   expect(custody({ sealed: true, backups: ["/a", "/b"] })).toBe(
     "Your key shares are on this computer and in 2 backups that Hearth found. Copying their folder isn't a backup, because the files can only be decrypted on this computer.",
   );
-  expect(custody({ sealed: false })).toBe("Your key shares are only on this computer. Hearth couldn't find a backup.");
+  expect(custody({ sealed: false, backups: [] })).toBe(
+    "Your key shares are only on this computer. Hearth couldn't find a backup.",
+  );
 });
 
 test("operators with Charon get the command for the same change", () => {
@@ -49,14 +48,9 @@ test("new operators learn from their invitation what the others see", () => {
   expect(isNewcomer({ change: null }, own)).toBe(true);
   expect(isNewcomer({ change: "0xc" }, own)).toBe(true);
   expect(isNewcomer({ change: "0xb" }, own)).toBe(false);
-  expect(isNewcomer({}, own)).toBe(true);
 });
 
 test("the backup after a change is that of the changed cluster, before and after the operators continue with it", () => {
   expect(changedCluster("0xb", "0xc", [{ id: "0xa" }, { id: "0xb" }])).toBe("0xb");
   expect(changedCluster("0xb", "0xc", [{ id: "0xa" }, { id: "0xc" }])).toBe("0xc");
-});
-
-test("nodes of earlier versions report no old key shares", () => {
-  expect([earlierIn({}), switchIn({}), unstoppedIn({})]).toEqual([[], null, []]);
 });

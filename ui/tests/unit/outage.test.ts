@@ -19,7 +19,6 @@ test("the good time for a restart is shown until it has passed", () => {
     restartSentence({ restart }, 9),
     restartSentence({ restart: null }, 8),
   ]).toEqual(["Now.", null, null]);
-  expect(restartSentence({}, 8)).toBeNull();
 });
 
 test("an outage costs an attestation of each validator in each epoch", () => {

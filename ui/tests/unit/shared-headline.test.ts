@@ -10,10 +10,7 @@ import WithApp from "./WithApp.svelte";
 
 const HEADLINE = "Waiting for Dr. Lee to pay.";
 
-test.each([
-  ["a current node", { summary: `${HEADLINE} Call them.`, headline: HEADLINE, detail: "Call them." }],
-  ["an older node", { summary: HEADLINE }],
-])("the headline from %s keeps a name with a period whole", async (_, texts) => {
+test("the headline keeps a name with a period whole", async () => {
   const [world, clock] = [new World(), new HeldClock()];
   SCENARIOS["shared-staking"](world);
   const backend = new FakeBackend(world, clock);
@@ -22,8 +19,7 @@ test.each([
   const [cluster] = world.view(START_MS).clusters;
   assert(cluster !== undefined);
   const shared = await backend.call("shared_stake", { cluster: null });
-  delete shared.headline;
-  delete shared.detail;
+  const texts = { headline: HEADLINE, detail: "Call them." };
 
   render(SharedStake, { cluster, shared: { ...shared, ...texts } }, { wrapper: WithApp, wrapperProps: { app } });
   expect(screen.queryByText(HEADLINE)).not.toBeNull();

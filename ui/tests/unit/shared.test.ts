@@ -100,7 +100,6 @@ test.each<[string, SharedScene, Partial<SharedMember>, string[]]>([
   ["that is only possible", "unknown", {}, ["deposit"]],
   ["and an open proposal", "signing", OVERPAID, []],
   ["and an open question", "claim", OVERPAID, []],
-  ["on an older node", "settling", { paid_wei: "16000000000000000000" }, ["refund_excess"]],
 ])("the next actions with an overpayment %s", (_, scene, money, expected) => {
   const shared = new FakeSharedStake(scene, "").view();
   const refund = { kind: "refund_excess", refusal: null } as const;

@@ -19,7 +19,7 @@ function unfolded(explanation: Explanation): string {
   return container.textContent;
 }
 
-test("only the background folds, and an earlier node's explanation shows in full", () => {
+test("only the background folds, and an explanation without a sheet shows in full", () => {
   const earlier = { title: "", effects: ["Old effect"], warnings: ["Old warning"] };
   expect(unfolded(earlier)).toMatch(/Old effect\s*Old warning/);
   const shown = unfolded({ ...earlier, sheet: { ...sheet, warnings: ["One", "Two"], background: ["Background"] } });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Backend } from "../../src/backend/backend";
 import { followed } from "../../src/backend/fake/stake";
 import { pubkeyOf, World } from "../../src/backend/fake/world";
-import { dutiesEndMs, stakeOf } from "../../src/model/stake";
+import { dutiesEndMs } from "../../src/model/stake";
 import { pendingDeposits, waysOf } from "../../src/screens/deposit/deposit";
 import { StakeOrder } from "../../src/screens/stake/order.svelte";
 import { orderedKey } from "../../src/screens/stake/sheet";
@@ -18,10 +18,6 @@ test.each([
   ["2015000000007000000000", "2015.000000007"],
 ])("%s wei are %s ETH", (wei, amount) => {
   expect(valueOf({ value_wei: wei, chain_id: 1 })).toEqual({ amount, symbol: "ETH" });
-});
-
-test("a node of an earlier version follows no transactions", () => {
-  expect(stakeOf({ node: {} }).requests).toEqual([]);
 });
 
 test("the source of a consolidation runs until its duties end, and also if the queues are unknown", () => {

@@ -6,10 +6,11 @@ import { runClients } from "../../src/backend/fake/clients";
 import { START_MS } from "../../src/backend/fake/clocks";
 import { FakeKeys } from "../../src/backend/fake/keys";
 import { ACTS, SCENARIOS } from "../../src/backend/fake/scenarios";
+import { deriveTasks, type TaskFacts } from "../../src/backend/fake/tasks";
 import { guild, World } from "../../src/backend/fake/world";
 import { isOpen } from "../../src/model/alerts";
-import { verdictOn, type Verdict } from "../../src/model/verdict";
-import { tasksIn, type Known } from "../../src/model/verdict/tasks";
+import { verdictOn, type Task, type Verdict } from "../../src/model/verdict";
+import { tasksIn } from "../../src/model/verdict/tasks";
 
 const GOOD = "All is well.";
 const STEPS: DepositStep[] = [
@@ -19,7 +20,7 @@ const STEPS: DepositStep[] = [
   { kind: "rest", validators: 1, amount: "1", missing: "1" },
 ];
 
-function known(world: World, view: NodeView = world.view(START_MS)): Known {
+function known(world: World, view: NodeView = world.view(START_MS)): TaskFacts {
   const keys = world.clusters.map(
     (cluster) =>
       [
@@ -41,6 +42,12 @@ function known(world: World, view: NodeView = world.view(START_MS)): Known {
     asksAwake: true,
     asks: true,
   };
+}
+
+/** The fake node's tasks, as Home shows them. */
+function shownTasks(facts: TaskFacts): Task[] {
+  const node = { ...facts.view.node, tasks: deriveTasks(facts) };
+  return tasksIn({ ...facts, view: { ...facts.view, node } });
 }
 
 /** Node in any state. Its alerts need not fit its operators, because alerts begin and end with a delay. */
@@ -90,7 +97,7 @@ test("no verdict contradicts the alerts, the operators or the backup", () => {
     const facts = known(world);
     const { view } = facts;
     for (const id of [null, ...view.clusters.map((cluster) => cluster.id)]) {
-      const { flame, sentence, first, tasks } = verdictOn(view, tasksIn(facts), id);
+      const { flame, sentence, first, tasks } = verdictOn(view, shownTasks(facts), id);
       const clusters = view.clusters.filter((cluster) => id === null || cluster.id === id);
       const alerts = view.alerts.filter(
         (one) => isOpen(one) && (id === null || one.cluster === null || one.cluster === id),
@@ -124,7 +131,7 @@ function verdictIn(scenario: keyof typeof SCENARIOS): Verdict {
   const world = new World();
   SCENARIOS[scenario](world);
   const facts = known(world);
-  return verdictOn(facts.view, tasksIn(facts), null);
+  return verdictOn(facts.view, shownTasks(facts), null);
 }
 
 test("a planned wait is a calm banner above the chores", () => {
@@ -150,7 +157,7 @@ test.each([
   const world = new World();
   SCENARIOS["ssv-large"](world);
   const facts = { ...known(world), operatorKey: { ...world.operatorKey, backed_up_ms: made, tested_ms: tested } };
-  expect(verdictOn(facts.view, tasksIn(facts), null).sentence).toBe(sentence);
+  expect(verdictOn(facts.view, shownTasks(facts), null).sentence).toBe(sentence);
 });
 
 test("no second replacement is offered during a change", () => {
@@ -164,7 +171,7 @@ test("an outage is not called harmless while the chain does not finalize", () =>
   for (const cluster of world.clusters)
     for (const { number, me } of cluster.seats) if (!me) cluster.awaySinceMs.set(number, START_MS);
   const view = world.view(START_MS);
-  const [outage] = tasksIn(known(world, { ...view, node: { ...view.node, lacks_finality: true } }));
+  const [outage] = shownTasks(known(world, { ...view, node: { ...view.node, lacks_finality: true } }));
   expect(outage?.more).toMatch(/^The chain isn't finalizing/);
 });
 
@@ -196,7 +203,7 @@ test("clients are no task once they are ready, or while another beacon node work
   const world = new World();
   runClients(world, "download");
   const facts = known(world);
-  expect([verdictIn("clients-ready").sentence, verdictOn(facts.view, tasksIn(facts), null).sentence]).toEqual([
+  expect([verdictIn("clients-ready").sentence, verdictOn(facts.view, shownTasks(facts), null).sentence]).toEqual([
     GOOD,
     GOOD,
   ]);
@@ -212,7 +219,7 @@ test("open requests do not push a missing backup off the screen", () => {
   for (const cluster of world.clusters)
     cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me }));
   const facts = known(world);
-  expect(verdictOn(facts.view, tasksIn(facts), null).second?.text).toBe("Back up your key share.");
+  expect(verdictOn(facts.view, shownTasks(facts), null).second?.text).toBe("Back up your key share.");
 });
 
 test("a missing backup is only a task if that seat is the user's own computer", () => {
@@ -221,7 +228,7 @@ test("a missing backup is only a task if that seat is the user's own computer", 
     cluster.seats = cluster.seats.map((seat) => (seat.number === 1 ? { ...seat, backup: "missing" } : seat));
   const firstWith = (own: number[]) => {
     const all = { ...known(world), ownSeatsOf: () => own, nodeOf: () => ({ id: 7, name: "sam@attic" }) };
-    return verdictOn(all.view, tasksIn(all), null).first;
+    return verdictOn(all.view, shownTasks(all), null).first;
   };
   expect(firstWith([2, 3])).toBeNull();
   expect(firstWith([1, 2])).toMatchObject({
@@ -237,7 +244,7 @@ test.each([
   const world = new World();
   for (const act of acts) ACTS[act](world, START_MS);
   const all = { ...known(world), ownSeatsOf: () => [1, 2] };
-  const { first } = verdictOn(all.view, tasksIn(all), null);
+  const { first } = verdictOn(all.view, shownTasks(all), null);
   expect(first?.more).toContain("Check that Maya is on and connected.");
   const messages = first?.actions.flatMap((action) => ("copy" in action ? action.copy : [])) ?? [];
   expect(messages).toEqual(hasMessage ? [expect.stringMatching(/^Hi Tomás,/)] : []);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { LEVEL } from "$api";
+import { API_VERSION } from "$api";
 
 import type { BackendEvent } from "../../src/backend/backend";
 import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
@@ -51,7 +51,7 @@ describe("a connection", () => {
   test("forwards only events of its latest subscription", () => {
     const { sockets, events, backend } = connected();
     expect(sockets[0]?.sent).toEqual([
-      { hello: { protocol: 1, build: expect.any(String) as string, level: LEVEL, role: "window" } },
+      { hello: { protocol: 1, build: expect.any(String) as string, level: API_VERSION, role: "window" } },
       { subscribe: { id: 1 } },
     ]);
     backend.resync();

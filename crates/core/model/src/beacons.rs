@@ -21,7 +21,6 @@ pub struct BeaconView {
     /// The client name and version that the beacon node reports.
     pub version: Option<String>,
     /// The execution client behind this beacon node. Not every beacon node reports this.
-    #[serde(default)]
     pub execution_client: Option<String>,
     /// The beacon node's ID in Ethereum's peer-to-peer network. It never leaves the node, because
     /// anyone could look up its IP address.
@@ -186,7 +185,6 @@ pub struct SearchHomeRequest {
 /// The result of one batch of the search.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
-#[serde(default)]
 pub struct SearchHomeReply {
     /// The beacon nodes that responded in this batch.
     pub found: Vec<FoundBeacon>,

@@ -27,7 +27,6 @@ pub struct ClusterReply {
     /// Name from the cluster definition.
     pub name: String,
     /// The name of the cluster's network, if it's a public network.
-    #[serde(default)]
     pub network: Option<String>,
     /// Creation time from the cluster definition.
     pub created: String,
@@ -39,7 +38,6 @@ pub struct ClusterReply {
     pub words: String,
     /// Six words that identify the cluster lock. All operators compare them before the first
     /// deposit. They aren't secret.
-    #[serde(default)]
     pub cluster_words: Vec<String>,
     /// The cluster's operators, in order.
     pub operators: Vec<OperatorDetail>,
@@ -75,10 +73,8 @@ pub struct ValidatorDetail {
     pub activation_ms: Option<u64>,
     /// When the validator's duties end, in Unix milliseconds. Set once the chain has an exit,
     /// whether it came from the operators or from the withdrawal address.
-    #[serde(default)]
     pub exit_ms: Option<u64>,
     /// Whether the validator has exited and its balance has been withdrawn.
-    #[serde(default)]
     pub paid_out: bool,
     /// The address that receives the fees from the validator's blocks.
     pub fee_recipient: String,

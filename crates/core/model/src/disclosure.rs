@@ -183,7 +183,6 @@ pub struct DisclosureReply {
     pub lines: Vec<DisclosureLine>,
     /// Whether this node opts out of coordinating restarts, planned downtime and live drills
     /// (failure tests on running validators) with the other operators.
-    #[serde(default)]
     pub abstains: bool,
 }
 
@@ -213,7 +212,6 @@ pub struct DiscloseRequest {
     pub changes: Vec<DisclosureChange>,
     /// Whether this node opts out of coordinating restarts, planned downtime and live drills
     /// (failure tests on running validators) with the other operators.
-    // Earlier versions of the node reject unknown fields, so this one is omitted when it's `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub abstains: Option<bool>,

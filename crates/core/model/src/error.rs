@@ -48,6 +48,13 @@ pub enum ErrorCode {
     Internal,
 }
 
+impl ErrorCode {
+    /// Whether the node and the calling program have different API versions.
+    pub const fn is_version_mismatch(self) -> bool {
+        matches!(self, Self::NodeTooOld | Self::ProgramTooOld)
+    }
+}
+
 /// Error as shown to people. Only `details` may contain a raw error.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
@@ -136,12 +143,12 @@ fn default_texts(code: ErrorCode) -> (String, String, String) {
         ),
         ErrorCode::NodeTooOld => (
             text!("error.nodeTooOld.message"),
-            text!("error.stakeUnknown"),
+            text!("error.otherVersion.stake"),
             text!("error.nodeTooOld.remedy"),
         ),
         ErrorCode::ProgramTooOld => (
             text!("error.programTooOld.message"),
-            text!("error.stakeUnknown"),
+            text!("error.otherVersion.stake"),
             text!("error.programTooOld.remedy"),
         ),
         ErrorCode::ConnectionLost => (

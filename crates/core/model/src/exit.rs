@@ -49,7 +49,6 @@ pub struct ExitDetail {
     /// Stage of the exit.
     pub stage: ExitStage,
     /// Reason why no beacon node accepted the signed exit at the last attempt.
-    #[serde(default)]
     pub refusal: Option<String>,
 }
 

@@ -38,16 +38,12 @@ pub struct KeysReply {
     #[serde(rename = "practised_ms")]
     pub tested_ms: Option<u64>,
     /// Whether the key that decrypts the passwords is in the system keychain.
-    #[serde(default)]
     pub in_keychain: bool,
     /// The paths of the backups that are still where this node wrote them.
-    #[serde(default)]
     pub backups: Vec<String>,
     /// Earlier key shares of the same validators, newest first.
-    #[serde(default)]
     pub earlier: Vec<KeyGeneration>,
     /// The pending switch to new key shares, if there is one.
-    #[serde(default)]
     pub switch: Option<KeySwitch>,
     /// The node's SSV operator key, which doesn't belong to any cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -96,7 +92,6 @@ pub struct KeyGeneration {
     /// The numbers of the current operators that haven't stopped using their old key share, if
     /// that's all that keeps the new shares from signing. The user can confirm that such a share is
     /// lost.
-    #[serde(default)]
     pub unstopped: Vec<u8>,
 }
 
@@ -280,7 +275,6 @@ pub struct NewClusterReply {
     /// Whether the node must restart before it performs the cluster's duties.
     pub restart_needed: bool,
     /// The names of the settings that were restored from the backup.
-    #[serde(default)]
     pub settings: Vec<String>,
     /// Sentences about the validators that an imported signing history protects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -312,7 +306,6 @@ pub struct BackupReply {
     pub made_ms: u64,
     /// The path of the emergency sheet, a document that is written next to a new backup. `None` if
     /// it wasn't written.
-    #[serde(default)]
     pub sheet: Option<String>,
     /// Sentences about the parts of the node that aren't in the backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

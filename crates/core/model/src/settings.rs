@@ -70,8 +70,6 @@ pub struct ChangeSettingsRequest {
     /// Address of the Prometheus metrics, `ip:port`; empty turns them off.
     pub metrics: Option<String>,
     /// Whether to keep the computer awake while validators are active. Takes effect at once.
-    // Earlier versions of the node reject unknown fields, so this field and the following ones are
-    // omitted when they're `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub keep_awake: Option<bool>,
@@ -141,39 +139,28 @@ pub struct NodeSettings {
     pub metrics: Option<String>,
     /// Whether to keep the computer awake while validators are active. `None` means that the user
     /// hasn't decided yet, and the node keeps it awake in the meantime.
-    #[serde(default)]
     pub keep_awake: Option<bool>,
     /// The battery percentage at which the clusters stop, or 0 to never stop.
-    #[serde(default)]
     pub battery_limit: u8,
     /// The URL of Obol's API, without secrets. Operators that run Charon upload partial signatures
     /// there. `None` if it's turned off.
-    #[serde(default)]
     pub obol_api: Option<String>,
     /// URL of an execution client without its secrets, if there is one.
-    #[serde(default)]
     pub execution_client: Option<String>,
     /// The address at which this node's SSV operator takes part in key ceremonies (DKG), if it
     /// does.
-    #[serde(default)]
     pub ssv_ceremonies: Option<String>,
     /// Whether the node checks for Hearth updates automatically.
-    #[serde(default)]
     pub check_updates: bool,
     /// Whether updates include preview releases.
-    #[serde(default)]
     pub preview_releases: bool,
     /// Clusters in which the operators explain missed duties to each other.
-    #[serde(default)]
     pub explain_duties: ExplainDuties,
     /// Whether to use blocks from builders.
-    #[serde(default)]
     pub builders: bool,
     /// The URLs of the builders to request bids from, starting with the Gloas fork.
-    #[serde(default)]
     pub builder_urls: Vec<String>,
     /// The gas limit that the cluster votes for, starting with the Gloas fork, if one is set.
-    #[serde(default)]
     pub gas_limit: Option<u64>,
 }
 
@@ -188,19 +175,14 @@ pub struct SettingsReply {
     /// Whether the node must restart before the saved settings take effect.
     pub restart_needed: bool,
     /// The fields of `settings` that are overridden by the command line or an environment variable.
-    #[serde(default)]
     pub command_line: Vec<String>,
     /// Networks for which a cluster can be planned.
-    #[serde(default)]
     pub networks: Vec<String>,
     /// Public relays of Obol. The node uses them only if the owner adds them.
-    #[serde(default)]
     pub obol_relays: Vec<String>,
     /// A sentence that tells the user what a relay learns about them.
-    #[serde(default)]
     pub relay_learns: String,
     /// Text that tells the user what the operators of a new cluster can see of each other's nodes.
-    #[serde(default)]
     pub operators_see: String,
 }
 
@@ -289,13 +271,10 @@ pub struct ConfigProblem {
     /// Directory in `clusters/` that has the file. `None`: it's the node's file.
     pub cluster: Option<String>,
     /// The dotted name of the invalid entry, such as `peers.2`, if `key` is a table.
-    #[serde(default)]
     pub entry: Option<String>,
     /// The line in the file, from 1.
-    #[serde(default)]
     pub line: Option<u32>,
     /// Whether unsetting `entry`, or else `key`, solves the problem without deleting other values.
-    #[serde(default)]
     pub removable: bool,
 }
 

@@ -386,7 +386,7 @@ mod tests {
             vec![ssv_world::beacon::serve(&[(validator, 2048)], &[])],
             home.path(),
         );
-        // Windows of earlier versions always send 32 ETH.
+        // The beacon chain's stake wins over the one in the request.
         let chain = perform(&tasks, check(Some(32))).checked.unwrap().chain.unwrap();
         assert_eq!(
             (chain.value.as_str(), chain.stake.as_deref()),

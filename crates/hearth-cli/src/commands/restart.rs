@@ -1,7 +1,7 @@
 //! `hearth restart`: asks the node to restart, now or at a safe time, and waits until it's back.
 //!
-//! A run is one lifetime of the node. The command tells the new run from the old one by its start
-//! time.
+//! A run is one lifetime of the node. The old run may be of another version, so it's only sent
+//! `restart` requests.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -36,6 +36,10 @@ const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 /// reported. A single request to a beacon node can fail.
 const WAITING_ANSWERS: u32 = 3;
 
+const OTHER_VERSION: &str = "Warning: the node has restarted, but it runs a different version of \
+    Hearth, so this command can't tell whether it's signing. Run `hearth status` with the copy of \
+    Hearth that the node runs.";
+
 /// Options of `hearth restart`.
 #[derive(Args)]
 pub(crate) struct Arguments {
@@ -56,7 +60,6 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     run_node_command(async {
         let mut node = arguments.node.connect().await?;
-        let before = node.status(StatusRequest {}).await?.node.started_ms;
 
         let is_question = !(arguments.when_safe || arguments.cancel || arguments.yes);
         if is_question {
@@ -89,25 +92,19 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
         let mut code = ExitCode::SUCCESS;
         if choice != RestartChoice::Cancel {
-            let view = match next_run(node, &arguments.node, before).await {
+            match next_run(node, &arguments.node).await {
+                Ok(NextRun::Started(view)) => code = report_start(&view, &arguments.node),
+                Ok(NextRun::OtherVersion) => output::stderr_line(OTHER_VERSION),
+                Ok(NextRun::Canceled) => {
+                    output::stderr_line("The request was canceled, so the node won't restart.");
+                    return Ok(ExitCode::FAILURE);
+                }
                 // A node exits if none of its clusters loads, unless it was told to wait for one.
                 Err(stopped) if stopped.code == ErrorCode::NotRunning => {
                     let _only_printed = crate::failure::exit_code(Err(stopped.into()));
                     return Ok(ExitCode::from(NOT_SIGNING));
                 }
-                view => view?,
-            };
-            let Some(view) = view else {
-                output::stderr_line("The request was canceled, so the node won't restart.");
-                return Ok(ExitCode::FAILURE);
-            };
-            for failed in &view.left_out {
-                output::stderr_line(left_out_line(failed));
-            }
-            if view.node.state != NodeState::Running || !view.left_out.is_empty() {
-                code = ExitCode::from(NOT_SIGNING);
-            } else if !arguments.node.json {
-                output::line("The node is running again.");
+                Err(error) => return Err(error.into()),
             }
         }
 
@@ -118,20 +115,35 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Waits for the node to restart, and returns the state of its new run. Returns `None` if the
-/// restart is canceled first. `before` is the start time of the current run.
+/// Says whether the restarted node is running all of its clusters, and returns the exit code.
+fn report_start(view: &NodeView, arguments: &NodeArguments) -> ExitCode {
+    for failed in &view.left_out {
+        output::stderr_line(left_out_line(failed));
+    }
+    if view.node.state != NodeState::Running || !view.left_out.is_empty() {
+        return ExitCode::from(NOT_SIGNING);
+    }
+
+    if !arguments.json {
+        output::line("The node is running again.");
+    }
+    ExitCode::SUCCESS
+}
+
+/// What came of a request to restart.
+enum NextRun {
+    Canceled,
+    /// The node is back, but in a version whose state this program can't read.
+    OtherVersion,
+    Started(Box<NodeView>),
+}
+
+/// Waits for the node to restart, and returns the state of its new run.
 ///
 /// If the new run is waiting for a beacon node, this prints the reason right away and keeps
 /// waiting, because the beacon node may be restarting too. If no beacon node responds in time, or
 /// none is configured, the returned state is that of a node that isn't performing duties yet.
-async fn next_run(
-    node: Client,
-    arguments: &NodeArguments,
-    before: u64,
-) -> Result<Option<NodeView>, UiError> {
-    let mut subscription = node.follow()?;
-    // The node closes the connection when it shuts down.
-    let ended = async { while subscription.next().await.is_ok() {} };
+async fn next_run(node: Client, arguments: &NodeArguments) -> Result<NextRun, UiError> {
     let state = async || {
         sleep(POLL_INTERVAL).await;
         arguments.connect().await?.restart(RestartRequest { choice: RestartChoice::Show }).await
@@ -141,8 +153,8 @@ async fn next_run(
         // Check for the shutdown first. The new run has no pending restart either, which would look
         // like a cancellation.
         biased;
-        () = ended => {}
-        () = wait_until_withdrawn(state) => return Ok(None),
+        () = node.closed() => {}
+        () = wait_until_withdrawn(state) => return Ok(NextRun::Canceled),
     }
 
     // The latest state, if the node was waiting for a beacon node. It's the result after a timeout.
@@ -156,9 +168,12 @@ async fn next_run(
                 Err(stopped) if last_seen.elapsed() >= MAX_ABSENCE => return Err(stopped),
                 connected => connected.ok(),
             };
+            if connected.as_ref().is_some_and(|node| node.check_version().is_err()) {
+                return Ok(NextRun::OtherVersion);
+            }
+
             if let Some(mut node) = connected
                 && let Ok(view) = node.status(StatusRequest {}).await
-                && view.node.started_ms != before
             {
                 last_seen = Instant::now();
                 let is_waiting = awaits_beacon_node(&mut node, &view).await;
@@ -169,9 +184,9 @@ async fn next_run(
                     output::stderr_line(waiting_text(waiting_for, &view.beacons));
                 }
                 if is_over(&view, waiting) {
-                    return Ok(view);
+                    return Ok(NextRun::Started(Box::new(view)));
                 }
-                last = is_waiting.then_some(view);
+                last = if is_waiting { Some(NextRun::Started(Box::new(view))) } else { None };
             }
             sleep(RECONNECT_INTERVAL).await;
         }
@@ -179,7 +194,7 @@ async fn next_run(
 
     let ready = timeout(MAX_WAIT, is_back).await.ok().transpose()?;
     let failed = || UiError::because(ErrorCode::TimedOut, "it hasn't responded since the restart");
-    ready.or(last).map(Some).ok_or_else(failed)
+    ready.or(last).ok_or_else(failed)
 }
 
 /// Whether the command can stop waiting: the node has started, a cluster didn't load, or the node

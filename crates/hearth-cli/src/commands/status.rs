@@ -18,15 +18,14 @@ use hearth_api::alerts::{Alert, Suppression};
 use hearth_api::beacons::{BeaconState, BeaconView, ClientApi};
 use hearth_api::client::{Client, Subscription};
 use hearth_api::clients::ClientsStage;
-use hearth_api::commands::{KeysReply, KeysRequest, StatusRequest};
+use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::DepositStep;
 use hearth_api::duty::Mark;
 use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::health::HealthState;
 use hearth_api::view::{
-    ClusterStage, ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState,
-    OperatorStatus,
+    ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState, OperatorStatus,
 };
 use hearth_status::{NodeVerdict, node_verdict};
 use hearth_text::text;
@@ -85,26 +84,6 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 .into_iter()
                 .for_each(output::line);
 
-            // An older node doesn't send tasks, so work out the backup reminder here.
-            if view.node.tasks.is_none() {
-                for cluster in
-                    view.own_clusters().filter(|cluster| cluster.stage != ClusterStage::Exited)
-                {
-                    // A node that's still starting can't answer this yet.
-                    let keys = node
-                        .keys(KeysRequest { cluster: Some(cluster.id) })
-                        .await
-                        .unwrap_or_default();
-                    if let Some((task, command)) = backup_task(&keys) {
-                        output::line(format!(
-                            "\nTo do for {}: {task}: {}",
-                            cluster.name,
-                            arguments.node.command(command)
-                        ));
-                    }
-                }
-            }
-
             if arguments.operators {
                 output::line(conditions(&view, now_ms()));
                 builders::print_lists(&mut node, &view).await?;
@@ -120,16 +99,6 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             NodeVerdict::Waiting | NodeVerdict::Failing => ExitCode::from(NOT_SIGNING),
         })
     })
-}
-
-/// The next step toward a tested backup, and its command. `None` if there's nothing left to do.
-fn backup_task(keys: &KeysReply) -> Option<(&'static str, &'static str)> {
-    match (keys.backed_up_ms, keys.tested_ms) {
-        _ if keys.shares.is_empty() => None,
-        (_, Some(_)) => None,
-        (None, None) => Some(("back up your key share", "hearth backup create FILE")),
-        (Some(_), None) => Some(("test your backup", "hearth backup test FILE")),
-    }
 }
 
 /// Waits for the node's next status update.
@@ -592,7 +561,7 @@ mod tests {
                    "path": if state == "dark" { "none" } else { "direct" }, "dialled_in": false, "rtt_ms": if me { None } else { Some(12) },
                    "last_seen_ms": 1000, "client": "hearth", "version": "0.1.0", "clock_offset_ms": -240})
         };
-        let view: NodeView = serde_json::from_value(json!({
+        let view = hearth_testkit::view_with(&json!({
             "seq": 0, "at_ms": 5000, "slot": "65",
             "node": {"version": "0.1.0", "mode": "foreground", "state": {"kind": "running"}, "started_ms": 1000,
                      "quiet": false},
@@ -611,8 +580,7 @@ mod tests {
                 "health": {"flame": "ash", "sentence": "", "here": 0, "spare": 0}}],
             "left_out": [], "checks": [], "channels": [],
             "telling": {"quiet": null, "digest": true, "muted": []}, "alerts": [], "health": {"flame": "ash", "sentence": "", "here": 0, "spare": 0}
-        }))
-        .unwrap();
+        }));
         // As a node publishes it.
         judge(view).into_view()
     }

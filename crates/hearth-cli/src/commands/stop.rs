@@ -45,9 +45,13 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
         // Without `confirmed`, the node only describes what would happen.
         let preview = node.stop(StopRequest { confirmed: false }).await?;
-        let view = node.status(StatusRequest {}).await?;
+        // A node of another version can be stopped, but doesn't share its status.
+        let view = match node.check_version() {
+            Ok(()) => Some(node.status(StatusRequest {}).await?),
+            Err(_) => None,
+        };
         if !arguments.node.json {
-            let restart = view.restart_advice(now_ms());
+            let restart = view.as_ref().and_then(|view| view.restart_advice(now_ms()));
             let lines = [Some(preview.consequence.as_str()), restart].into_iter().flatten();
             lines.filter(|line| !line.is_empty()).for_each(output::line);
         }
@@ -55,7 +59,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         // Warn before the stop, because this command ends with the node if they share a container.
         let folder = arguments.node.folder();
         let has_keeper = container::has_keeper(&folder);
-        let may_be_undone = view.node.mode == Mode::Unknown && !has_keeper;
+        let mode = view.map_or(Mode::Unknown, |view| view.node.mode);
+        let may_be_undone = mode == Mode::Unknown && !has_keeper;
         if may_be_undone && !arguments.temporary {
             output::stderr_line(UNKNOWN_STARTER);
         }
@@ -108,12 +113,10 @@ fn describe_finishing(reply: &StopReply) -> String {
     }
 }
 
-/// Waits until the node closes the connection, which is the last thing it does.
+/// Waits until the node has exited.
 async fn wait_for_the_end(node: Client, reply: &StopReply) -> Result<(), UiError> {
-    let mut subscription = node.follow()?;
-    let closed = async { while subscription.next().await.is_ok() {} };
     let max_wait = Duration::from_millis(reply.within_ms).saturating_add(MAX_WAIT);
-    tokio::time::timeout(max_wait, closed).await.map_err(|_| {
+    tokio::time::timeout(max_wait, node.closed()).await.map_err(|_| {
         UiError::because(ErrorCode::TimedOut, "it's still running after being asked to stop")
     })
 }

@@ -30,6 +30,9 @@ use crate::words::{moment, now_ms};
 /// [`MAX_POLLS`] allows for longer than that.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const MAX_POLLS: u32 = 500;
+/// How often to repeat the check on a node of another version, and how many times.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(3);
+const MAX_RECHECKS: u32 = 30;
 
 /// Options of `hearth update`.
 #[derive(Args)]
@@ -96,7 +99,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
 /// Lets the running node update itself.
 async fn with_node(arguments: &Arguments, mut node: Client) -> anyhow::Result<ExitCode> {
-    let (updates, has_check_failed) = check_for_release(&mut node).await?;
+    let (updates, has_check_failed) = match node.check_version() {
+        Ok(()) => check_for_release(&mut node).await?,
+        Err(_) => check_without_status(&mut node).await?,
+    };
     if let Some(choice) = arguments.stops() {
         return Ok(show_decision(arguments, &node.update(UpdateRequest { choice }).await?));
     }
@@ -154,7 +160,37 @@ async fn check_for_release(node: &mut Client) -> Result<(UpdatesView, bool), UiE
         tokio::time::sleep(POLL_INTERVAL).await;
         updates = node.status(StatusRequest {}).await?.node.updates;
     }
-    Err(UiError::because(ErrorCode::TimedOut, "the update check hasn't finished"))
+    Err(unfinished_check())
+}
+
+/// Like [`check_for_release`], for a node of another version. It doesn't share its status, so the
+/// result of one check is read from the reply to the next.
+async fn check_without_status(node: &mut Client) -> Result<(UpdatesView, bool), UiError> {
+    let request = UpdateRequest { choice: UpdateChoice::Check };
+    let before = node.update(request).await?;
+    for _ in 0..MAX_RECHECKS {
+        tokio::time::sleep(RECHECK_INTERVAL).await;
+        let updates = node.update(request).await?;
+        if has_result(&before, &updates) {
+            let has_failed = has_check_failed(&before, &updates);
+            return Ok((UpdatesView { checking: false, ..updates }, has_failed));
+        }
+    }
+    Err(unfinished_check())
+}
+
+/// Whether `after` has the result of the check that began in `before`, or there's none to wait for.
+fn has_result(before: &UpdatesView, after: &UpdatesView) -> bool {
+    after.checked_ms != before.checked_ms
+        || after.problem.is_some()
+        || matches!(
+            after.state,
+            UpdateState::Unavailable | UpdateState::Installed { .. } | UpdateState::Trial { .. }
+        )
+}
+
+fn unfinished_check() -> UiError {
+    UiError::because(ErrorCode::TimedOut, "the update check hasn't finished")
 }
 
 /// Prints the update's state after the user's decision.
@@ -326,6 +362,19 @@ mod tests {
             ("no check", view(false, None, Some("x")), view(false, None, Some("x")), false),
         ] {
             assert_eq!(has_check_failed(&before, &after), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn repeated_check_ends_with_a_result_or_without_a_source() {
+        let before = UpdatesView { state: UpdateState::Current, ..UpdatesView::default() };
+        for (name, after, expected) in [
+            ("still running", before.clone(), false),
+            ("succeeded", UpdatesView { checked_ms: Some(1), ..before.clone() }, true),
+            ("failed", UpdatesView { problem: Some("404".into()), ..before.clone() }, true),
+            ("no source", UpdatesView { state: UpdateState::Unavailable, ..before.clone() }, true),
+        ] {
+            assert_eq!(has_result(&before, &after), expected, "{name}");
         }
     }
 

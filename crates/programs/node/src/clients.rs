@@ -126,7 +126,7 @@ impl Host for ClientsHost {
         let view = self.publisher.current();
         let Some(cluster) = view.clusters.first() else {
             // There's no cluster yet, but one may be forming in the lobby.
-            let reply = self.node.forming.order(LobbyOrder::Show(None)).await;
+            let reply = self.node.forming.order(LobbyOrder::Show).await;
             let Some(lobby) = reply.ok().and_then(|reply| reply.forming) else {
                 return ClusterPlace::default();
             };

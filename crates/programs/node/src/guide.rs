@@ -206,7 +206,7 @@ impl FactCollector {
 
     async fn collect(&self) -> OwnerFacts {
         let forming =
-            self.forming.order(LobbyOrder::Show(None)).await.ok().and_then(|reply| reply.forming);
+            self.forming.order(LobbyOrder::Show).await.ok().and_then(|reply| reply.forming);
         let committee = self.committee.show().await.ok().flatten();
 
         let mut keys = BTreeMap::new();

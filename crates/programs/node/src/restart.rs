@@ -62,7 +62,7 @@ fn is_stuck_without_beacon_node(view: &NodeView) -> bool {
 
 /// Whether this node is neither in a key ceremony nor gathering with other operators for one.
 async fn has_no_ceremony(forming: &FormingHandle) -> bool {
-    let Ok(reply) = forming.order(LobbyOrder::Show(None)).await else { return true };
+    let Ok(reply) = forming.order(LobbyOrder::Show).await else { return true };
     let Some(lobby) = reply.forming else { return true };
     !matches!(lobby.stage, FormingStage::Agreeing | FormingStage::Lobby | FormingStage::Ceremony)
 }

@@ -72,7 +72,6 @@ pub struct OwnAbsenceRequest {
 /// Absences in a cluster.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(default)]
 pub struct AbsencesView {
     /// The absences that haven't ended, ordered by operator.
     pub current: Vec<OperatorAbsence>,

@@ -14,7 +14,6 @@
 //! - *Gloas* is the network upgrade after Electra and Fulu.
 
 mod diff;
-mod level;
 
 use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};

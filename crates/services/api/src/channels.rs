@@ -197,7 +197,6 @@ pub struct ChannelsReply {
     /// Settings for notifications.
     pub telling: NotificationSettings,
     /// The heartbeat; `None` if it is off.
-    #[serde(default)]
     pub heartbeat: Option<HeartbeatView>,
 }
 

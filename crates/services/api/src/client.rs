@@ -16,7 +16,7 @@ use crate::error::{ErrorCode, UiError};
 use crate::follow::{ViewEvent, apply};
 use crate::frame::{Decoder, encode};
 use crate::local::{self, Stream};
-use crate::message::{ClientMessage, Hello, Role, ServerMessage, check_versions};
+use crate::message::{ClientMessage, Hello, Role, ServerMessage, check_command, check_versions};
 use crate::view::NodeView;
 
 /// Time limit for the node's hello.
@@ -32,6 +32,9 @@ const READ_CHUNK_BYTES: usize = 16 << 10;
 /// A connection to a node, which handles one call at a time. To subscribe to the view as well, open
 /// a second connection.
 ///
+/// A node of another API version can be connected to, but everything except the
+/// [frozen commands](crate::message::FROZEN_COMMANDS) then fails like [`Self::check_version`].
+///
 /// All methods are cancel-safe: if a future is dropped, the next method resumes where it left off.
 pub struct Client {
     stream: Box<dyn Stream>,
@@ -40,7 +43,9 @@ pub struct Client {
     chunk: Vec<u8>,
     /// Bytes that are not written yet.
     outgoing: Vec<u8>,
-    /// The node's hello, with its versions.
+    /// This side's hello.
+    mine: Hello,
+    /// The node's hello.
     node: Hello,
     /// The ID of the latest call or subscription.
     last_id: u32,
@@ -55,8 +60,7 @@ impl std::fmt::Debug for Client {
 impl Client {
     /// Connects to the node of `data_folder`.
     ///
-    /// Errors: [`ErrorCode::NotRunning`], [`ErrorCode::NotTrusted`], [`ErrorCode::NodeTooOld`],
-    /// [`ErrorCode::ProgramTooOld`], [`ErrorCode::Busy`].
+    /// Errors: [`ErrorCode::NotRunning`], [`ErrorCode::NotTrusted`], [`ErrorCode::Busy`].
     pub async fn connect(data_folder: &Path, role: Role) -> Result<Self, UiError> {
         Self::greet(open_socket(data_folder).await?, role).await
     }
@@ -69,7 +73,7 @@ impl Client {
         Self::greet(Box::new(stream), role).await
     }
 
-    /// Exchanges hellos, and checks that both sides use the same protocol version.
+    /// Exchanges hellos.
     async fn greet(stream: Box<dyn Stream>, role: Role) -> Result<Self, UiError> {
         let mine = Hello::for_role(role);
         let mut client = Self {
@@ -77,24 +81,37 @@ impl Client {
             decoder: Decoder::default(),
             chunk: vec![0; READ_CHUNK_BYTES],
             outgoing: Vec::new(),
+            mine: mine.clone(),
             // A placeholder, until the node's own hello arrives.
             node: mine.clone(),
             last_id: 0,
         };
 
-        client.send(&ClientMessage::Hello(mine.clone()))?;
+        client.send(&ClientMessage::Hello(mine))?;
         match within(HELLO_BUDGET, client.receive()).await? {
             ServerMessage::Hello(node) => client.node = node,
             ServerMessage::Failed { error, .. } => return Err(error),
             _ => return Err(UiError::because(ErrorCode::ConnectionLost, "the node sent no hello")),
         }
-
-        check_versions(&mine, &client.node)?;
         Ok(client)
+    }
+
+    /// Checks that the node has the same API version as this program.
+    ///
+    /// Errors: [`ErrorCode::NodeTooOld`], [`ErrorCode::ProgramTooOld`].
+    pub fn check_version(&self) -> Result<(), UiError> {
+        check_versions(&self.mine, &self.node)
+    }
+
+    /// Waits until the node closes the connection, which is the last thing it does when it stops or
+    /// restarts.
+    pub async fn closed(mut self) {
+        while self.receive().await.is_ok() {}
     }
 
     /// Turns this connection into a subscription to the node's view.
     pub fn follow(self) -> Result<Subscription, UiError> {
+        self.check_version()?;
         let mut subscription = Subscription { client: self, id: 0, view: None };
         subscription.start()?;
         Ok(subscription)
@@ -106,6 +123,7 @@ impl Client {
         command: &str,
         request: &Q,
     ) -> Result<A, UiError> {
+        check_command(&self.mine, &self.node, command)?;
         let request = serde_json::to_value(request)
             .map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
         let mine = self.next_id();
@@ -116,7 +134,7 @@ impl Client {
                 ServerMessage::Reply { id, reply } if id == mine => break reply,
                 // An error without an ID is about the whole connection.
                 ServerMessage::Failed { id, error } if id.is_none_or(|id| id == mine) => {
-                    return Err(with_current_texts(error));
+                    return Err(error);
                 }
                 // Reply to a probe, or to a call that was dropped.
                 _ => {}
@@ -127,9 +145,8 @@ impl Client {
             .map_err(|error| UiError::because(ErrorCode::ConnectionLost, error))
     }
 
-    /// Waits for the next message, and probes the node if it stays silent. An older node that
-    /// doesn't have the `progress` command replies with an error, which also shows that it's
-    /// running.
+    /// Waits for the next message, and probes the node if it stays silent. A node of another
+    /// version refuses the probe, which also shows that it's running.
     async fn receive_while_alive(&mut self) -> Result<ServerMessage, UiError> {
         if let Ok(message) = timeout(PROBE_AFTER, self.receive()).await {
             return message;
@@ -205,16 +222,6 @@ pub async fn open_socket(data_folder: &Path) -> Result<Box<dyn Stream>, UiError>
         ErrorKind::PermissionDenied => UiError::because(ErrorCode::NotTrusted, error),
         _ => UiError::because(ErrorCode::ConnectionLost, error),
     })
-}
-
-/// Replaces the text of an "unknown command" error with this version's text. An older node advises
-/// the user to restart it, but may not have the command for that.
-fn with_current_texts(error: UiError) -> UiError {
-    if error.code == ErrorCode::UnknownCommand {
-        UiError::new(error.code, error.details)
-    } else {
-        error
-    }
 }
 
 /// Runs `work`, and fails with [`ErrorCode::TimedOut`] if it takes longer than `budget`.

@@ -110,24 +110,19 @@ pub struct ClientView {
     /// Clients that can replace it on this system.
     pub alternatives: Vec<String>,
     /// Newer version that waits for the owner's approval.
-    #[serde(default)]
     pub update: Option<ClientRelease>,
     /// Name and version of a replacement that the owner has asked for, and can cancel.
-    #[serde(default)]
     pub replacement: Option<String>,
     /// A suggested fix, if the client failed to start or may fail to.
-    #[serde(default)]
     pub remedy: Option<ClientRemedy>,
     /// Names of the command-line options that the owner has added. The values are left out, because
     /// they may be secret.
-    #[serde(default)]
     pub added_options: Vec<String>,
     /// The added options that override one of Hearth's own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, ts(as = "Option<Vec<String>>", optional))]
     pub replaced_options: Vec<String>,
     /// Names of Hearth's options that the owner has removed without a replacement.
-    #[serde(default)]
     pub dropped_options: Vec<String>,
 }
 
@@ -290,7 +285,6 @@ pub struct OfferedClient {
     /// The runtime that the client needs, such as Java.
     pub runtime: Option<String>,
     /// The client's release, or `None` if the owner supplied the binary.
-    #[serde(default)]
     pub release: Option<ClientRelease>,
 }
 

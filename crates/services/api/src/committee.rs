@@ -11,7 +11,7 @@
 use hearth_types::ValidatorPubkey;
 use serde::{Deserialize, Serialize};
 
-use crate::forming::{LinkCode, OwnSeat};
+use crate::forming::OwnSeat;
 use crate::reach::Reachability;
 pub use crate::seats::CommitteeTerms;
 use crate::seats::SeatKind;
@@ -34,7 +34,7 @@ pub enum CommitteeRequest {
         terms: CommitteeTerms,
         /// Name and addresses of this node, for friends.
         seat: OwnSeat,
-        /// A local name for the committee. Older nodes reject this field.
+        /// A local name for the committee.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
         name: Option<String>,
@@ -181,8 +181,6 @@ pub struct CommitteeSeat {
     pub ready: bool,
     /// Invitation to a free seat. Anyone with the link can take the seat.
     pub link: Option<String>,
-    /// The link as a QR code.
-    pub code: Option<LinkCode>,
     /// Words that this node still has to confirm for the seat.
     pub words: Vec<String>,
 }

@@ -165,7 +165,6 @@ pub struct SuggestedChange {
 /// Verdict on the failure of any single part that operators of a cluster share.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(default)]
 pub struct DiversityView {
     /// All risks, the most severe one first.
     pub risks: Vec<SharedRisk>,
@@ -208,7 +207,6 @@ pub struct DiversityRequest {
 #[serde(deny_unknown_fields)]
 pub struct OtherPart {
     /// Number of the operator. Default: this node's.
-    #[serde(default)]
     pub operator: Option<u8>,
     /// Part to replace.
     pub on: Dependency,

@@ -87,7 +87,6 @@ pub struct DrillReply {
     /// Results of past drills, newest first.
     pub results: Vec<DrillResult>,
     /// Numbers of the other operators that are online, but whose nodes can't respond to a proposal.
-    #[serde(default)]
     pub unasked: Vec<u8>,
 }
 

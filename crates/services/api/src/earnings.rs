@@ -110,7 +110,6 @@ const fn last_digit(number: u128, digits: u32) -> u128 {
 /// Balance and earnings of a cluster's validators.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(default)]
 pub struct EarningsView {
     /// Balance of all validators in Gwei; `None` until a beacon node has reported it.
     #[cfg_attr(test, ts(type = "string | null"))]
@@ -194,8 +193,7 @@ pub struct Earned {
     pub deposited: Gwei,
     /// The number of hours whose earnings are unknown. The sums don't include them.
     pub unknown_hours: u32,
-    /// Whether some rewards couldn't be separated exactly from changes in stake. Older nodes don't
-    /// send this.
+    /// Whether some rewards couldn't be separated exactly from changes in stake.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub estimated: Option<bool>,
@@ -219,7 +217,6 @@ pub struct MissCost {
 /// Upcoming duties that are rare, which a restart should avoid.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(default)]
 pub struct UpcomingDuties {
     /// Time of the next block; `None` if none is assigned. The chain assigns blocks one or two
     /// epochs ahead.

@@ -48,9 +48,6 @@ pub enum Feature {
     Descriptions,
     /// Sharing details about this node with the other operators.
     Disclosure,
-    /// A feature of a later version.
-    #[serde(other)]
-    Unknown,
 }
 
 impl Feature {
@@ -66,17 +63,6 @@ impl Feature {
             text!("feature.remedy")
         };
         UiError { message, ..UiError::value_refused(remedy) }
-    }
-
-    /// Whether to assume that a cluster has this feature, when the node is too old to list its
-    /// features. `is_committee` is whether the cluster is an SSV committee.
-    pub(crate) const fn is_in_earlier_node(self, is_committee: bool) -> bool {
-        match self {
-            Self::SigningHistory => true,
-            Self::OperatorKey => is_committee,
-            Self::Unknown => false,
-            _ => !is_committee,
-        }
     }
 
     fn title(self) -> String {
@@ -98,39 +84,6 @@ impl Feature {
             Self::Charter => text!("feature.charter"),
             Self::Descriptions => text!("feature.descriptions"),
             Self::Disclosure => text!("feature.disclosure"),
-            Self::Unknown => text!("feature.unknown"),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-    use crate::view::{ClusterView, cluster_view};
-
-    #[test]
-    fn features_of_earlier_and_later_nodes_are_known() {
-        let asked = [Feature::Exits, Feature::SigningHistory, Feature::OperatorKey];
-        for (name, features, is_committee, expected) in [
-            ("earlier cluster", None, false, [true, true, false]),
-            ("earlier committee", None, true, [false, true, true]),
-            ("no features", Some(json!([])), false, [false, false, false]),
-            (
-                "later committee",
-                Some(json!(["exits", "of_a_later_version"])),
-                true,
-                [true, false, false],
-            ),
-        ] {
-            let mut sent = json!(ClusterView { is_committee, ..cluster_view() });
-            let fields = sent.as_object_mut().unwrap();
-            fields.remove("features");
-            fields.extend(features.map(|features| ("features".to_owned(), features)));
-
-            let cluster: ClusterView = serde_json::from_value(sent).unwrap();
-            assert_eq!(asked.map(|feature| cluster.has(feature)), expected, "{name}");
         }
     }
 }

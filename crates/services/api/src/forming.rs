@@ -22,10 +22,7 @@ use crate::split::{KeysToRemove, OldHistoryView};
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
-pub struct FormingRequest {
-    /// Seat whose invitation is returned as a QR code as well.
-    pub code_of: Option<u8>,
-}
+pub struct FormingRequest {}
 
 /// The cluster that is being formed, if there is one.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -50,7 +47,6 @@ pub struct Forming {
     /// Plan of the cluster.
     pub plan: ClusterPlan,
     /// The existing cluster that is changed. `None`: the cluster is new.
-    #[serde(default)]
     pub change: Option<ClusterChangeView>,
     /// Hash of the definition, once all seats are taken.
     pub definition_hash: Option<String>,
@@ -67,17 +63,14 @@ pub struct Forming {
     pub addresses: Vec<String>,
     /// How the other operators reach this node. The organizer's node only creates invitations once
     /// it's reachable.
-    #[serde(default)]
     pub reach: Reachability,
     /// The latest problem, as text for the user. `None` once it's resolved.
     pub trouble: Option<String>,
     /// Numbers of the operators that did not respond in the last key ceremony. Empty if it failed
     /// for another reason.
-    #[serde(default)]
     pub silent: Vec<u8>,
     /// Whether the organizer has to open the keystores again, because a node forgets the keys to
     /// split when it restarts.
-    #[serde(default)]
     pub needs_keystores: bool,
     /// The keys to remove from the old validator client. Set for the organizer of a split, once the
     /// keystores are open.
@@ -111,11 +104,9 @@ pub struct ClusterChangeView {
     pub leaving: Vec<u8>,
     /// Sentences on who leaves, who joins and who could take the key, based on the plan that this
     /// node will carry out. Empty until all seats are taken.
-    #[serde(default)]
     pub effect: Vec<String>,
     /// Whether each operator must confirm that they have spoken with the new one. This is required
     /// when an operator joins a cluster with real money.
-    #[serde(default)]
     pub needs_contact: bool,
     /// Whether this operator is new.
     pub is_newcomer: bool,
@@ -168,20 +159,16 @@ pub struct ClusterPlan {
     /// many validators use each.
     pub withdrawal_address: String,
     /// Each different withdrawal address, in the order of the validators.
-    #[serde(default)]
     pub withdrawals: Vec<AddressShare>,
     /// Address for the fees of blocks, with checksum.
     pub fee_recipient: String,
     /// Whether rewards are added to the stake.
     pub compounding: bool,
     /// A warning for the user, if the threshold gives less protection than it could.
-    #[serde(default)]
     pub threshold_warning: Option<String>,
     /// A warning for the user, if a typo in a withdrawal address would go unnoticed.
-    #[serde(default)]
     pub address_warning: Option<String>,
     /// Existing validators whose keys the organizer has and splits. Empty: the keys are new.
-    #[serde(default)]
     #[cfg_attr(test, ts(type = "string[]"))]
     pub split: Vec<ValidatorPubkey>,
     /// Members and Safe, if the operators share the stake.
@@ -247,7 +234,6 @@ pub struct FormingSeat {
     /// The operator's number in the cluster that is being changed. For a new operator, it's the
     /// number that they will get. `None` if the cluster is new, or the organizer's node doesn't
     /// say.
-    #[serde(default)]
     pub operator: Option<u8>,
     /// Name that its operator chose.
     pub nickname: String,
@@ -260,7 +246,6 @@ pub struct FormingSeat {
     pub here: bool,
     /// Round-trip time to the operator's node before the ceremony. Only the organizer's node is
     /// connected to all the others.
-    #[serde(default)]
     pub rtt_ms: Option<u32>,
     /// Whether the operator has confirmed the words.
     pub agreed: bool,
@@ -282,8 +267,6 @@ pub struct FormingSeat {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub charon_message: Option<String>,
-    /// The link as a QR code, if requested.
-    pub code: Option<LinkCode>,
     /// Expiry of the invitation in Unix milliseconds.
     pub expires_ms: Option<u64>,
 }
@@ -334,7 +317,6 @@ pub struct FormedCluster {
     pub cluster: ClusterId,
     /// Six words that identify it. All operators compare them before the first deposit. Not a
     /// secret.
-    #[serde(default)]
     pub words: Vec<String>,
     /// Public keys of its validators.
     pub validators: Vec<String>,
@@ -365,7 +347,6 @@ pub struct PlanClusterRequest {
     pub compounding: bool,
     /// The validators from `open_keystores` whose keys should be split. By default, new keys are
     /// generated.
-    // Older nodes reject unknown fields, so this one is omitted when it isn't set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
     pub split: Option<Vec<ValidatorPubkey>>,
@@ -459,11 +440,9 @@ pub struct InviteReply {
     /// The offered seat.
     pub seat: u8,
     /// Lock hash of the existing cluster that is changed. `None`: the cluster is new.
-    #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
     pub change: Option<ClusterId>,
     /// Numbers of the operators that leave that cluster.
-    #[serde(default)]
     pub leaving: Vec<u8>,
     /// Expiry of the invitation in Unix milliseconds.
     pub expires_ms: u64,
@@ -471,7 +450,6 @@ pub struct InviteReply {
     pub obstacle: Option<String>,
     /// If the invitation uses a relay, explains what that means for privacy. This node would use
     /// the relay too.
-    #[serde(default)]
     pub relay_learns: Option<String>,
     /// How much disk space the Ethereum clients need on this network. `None` if Hearth can't run
     /// clients for it.
@@ -487,7 +465,6 @@ pub struct InviteReply {
 pub struct TakeSeatRequest {
     pub link: String,
     /// Address from this operator's own wallet. A new cluster with a shared stake requires it.
-    // Older nodes reject unknown fields, so this one is omitted when it isn't set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub wallet: Option<String>,
@@ -533,7 +510,6 @@ pub struct AssignSeatRequest {
     /// The seat's address in the ceremony, `host:port`; may be empty.
     pub address: String,
     /// Whether it runs Charon 1.10, which reads older cluster definitions only. Default: no.
-    // Older nodes reject unknown fields, so this one is omitted when it isn't set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub charon_1_10: Option<bool>,
@@ -578,10 +554,6 @@ pub struct SetReadyRequest {
     pub ready: bool,
 }
 
-/// The error details by which clients below API level 21 recognize a problem with the old signing
-/// history, since they don't know `InputField::OldHistory`. This text must never change.
-pub const EARLIER_HISTORY_MARK: &str = "old signing history";
-
 /// Requests the QR code of a text.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -596,7 +568,6 @@ pub struct LinkCodeRequest {
 #[serde(deny_unknown_fields, default)]
 pub struct BeginCeremonyRequest {
     /// For a split: whether the old validator client can no longer sign with these keys.
-    // Older nodes reject unknown fields, so this one is omitted when it isn't set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub keys_removed: Option<bool>,

@@ -13,8 +13,7 @@
 //! selection.rs          which cluster a request refers to
 //! paths.rs              which computer each path in a request belongs to
 //! progress.rs           progress of a long-running call
-//! message.rs            messages, the handshake and protocol versions
-//! older.rs              translates messages for older clients
+//! message.rs            messages, the handshake and the version check
 //! frame.rs              length-prefixed framing
 //! publish.rs            shares the view with its subscribers
 //! follow.rs             incremental updates of a view
@@ -126,7 +125,6 @@ pub mod incidents;
 pub mod local;
 pub mod logs;
 pub mod message;
-mod older;
 pub mod paths;
 pub mod payment;
 pub mod performance;

@@ -89,7 +89,6 @@ pub struct LogsReply {
     /// All components that have lines in the log.
     pub components: Vec<String>,
     /// Explanations for those events in `lines` that have one.
-    #[serde(default)]
     pub explanations: Vec<LogExplanation>,
 }
 

@@ -3,20 +3,31 @@
 //! Each side starts with a [`Hello`]. The client then sends calls, and the node sends each reply as
 //! soon as it's ready. After `Subscribe`, the node also sends events, which carry that
 //! subscription's ID.
+//!
+//! If the two sides differ in [`API_VERSION`], only the [`FROZEN_COMMANDS`] work.
+
+use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::error::{ErrorCode, UiError};
 use crate::follow::ViewEvent;
-use crate::older::LEVEL;
+use crate::text::plain;
 
-/// The protocol version of everything that this crate sends.
-///
-/// Increase it if an older client would misread a newer message. That isn't needed for a new
-/// command, or a new field with a default. New enum variants are translated for older clients by
-/// `older.rs`.
-pub const PROTOCOL: u32 = 1;
+/// The version of everything that this crate sends. A test makes you raise it whenever
+/// `bindings/api.ts` changes.
+pub const API_VERSION: u32 = 28;
+
+/// The commands that work between any two versions, because the owner needs them to get both sides
+/// onto the same one. Their requests and replies never change, and neither does the [`Hello`].
+pub const FROZEN_COMMANDS: [&str; 3] = ["stop", "restart", "update"];
+
+/// The value of [`Hello::protocol`].
+pub(crate) const PROTOCOL: u32 = 1;
+
+/// How much of the other side's [`Hello::build`] an error shows.
+const MAX_BUILD_BYTES: usize = 40;
 
 /// Kind of the sender.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -44,18 +55,18 @@ impl Role {
     }
 }
 
-/// First message of each side. Every version can read it, since only `protocol` is required.
+/// First message of each side. Every version can read it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Hello {
-    /// [`PROTOCOL`] of the sender.
+    /// Always 1. Hearth 0.3.0 disconnects from anything else, so it couldn't be restarted.
     pub protocol: u32,
     /// The sender's software version, for display.
     #[serde(default)]
     pub build: String,
-    /// The sender's API level, which determines the enum variants that it can read.
-    #[serde(default)]
-    pub level: u32,
+    /// The sender's [`API_VERSION`].
+    #[serde(default, rename = "level")]
+    pub api_version: u32,
     /// Kind of the sender.
     #[serde(default)]
     pub role: Role,
@@ -64,23 +75,33 @@ pub struct Hello {
 impl Hello {
     /// Hello of this build.
     pub fn for_role(role: Role) -> Self {
-        Self { protocol: PROTOCOL, build: env!("CARGO_PKG_VERSION").into(), level: LEVEL, role }
+        let build = env!("CARGO_PKG_VERSION").into();
+        Self { protocol: PROTOCOL, build, api_version: API_VERSION, role }
+    }
+
+    fn describe(&self) -> String {
+        format!("Hearth {} (API {})", plain(&self.build, MAX_BUILD_BYTES), self.api_version)
     }
 }
 
-/// Checks that a client and a node use the same protocol version. The error says which of them to
-/// update.
-pub fn check_versions(program: &Hello, node: &Hello) -> Result<(), UiError> {
-    let code = match program.protocol.cmp(&node.protocol) {
-        std::cmp::Ordering::Equal => return Ok(()),
-        std::cmp::Ordering::Greater => ErrorCode::NodeTooOld,
-        std::cmp::Ordering::Less => ErrorCode::ProgramTooOld,
+/// Checks that a client and a node have the same API version. The error says which of them is
+/// older.
+pub(crate) fn check_versions(program: &Hello, node: &Hello) -> Result<(), UiError> {
+    let code = match program.api_version.cmp(&node.api_version) {
+        Ordering::Equal => return Ok(()),
+        Ordering::Greater => ErrorCode::NodeTooOld,
+        Ordering::Less => ErrorCode::ProgramTooOld,
     };
-    let side = |hello: &Hello| format!("protocol {} (version {})", hello.protocol, hello.build);
-    Err(UiError::because(
-        code,
-        format!("the program uses {}, the node {}", side(program), side(node)),
-    ))
+    let details = format!("the node runs {}, and this is {}", node.describe(), program.describe());
+    Err(UiError::because(code, details))
+}
+
+/// Checks that a client may call `command` on a node, given their versions.
+pub(crate) fn check_command(program: &Hello, node: &Hello, command: &str) -> Result<(), UiError> {
+    if FROZEN_COMMANDS.contains(&command) {
+        return Ok(());
+    }
+    check_versions(program, node)
 }
 
 /// Message from a program to the node.
@@ -142,23 +163,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_version_mismatch_says_which_side_to_update() {
-        let hello = |protocol, role| Hello { protocol, ..Hello::for_role(role) };
+    fn a_version_mismatch_says_which_side_is_older() {
+        let hello = |api_version, role| Hello { api_version, ..Hello::for_role(role) };
         for (program, node, expected) in [
-            (1, 1, None),
-            (2, 1, Some((ErrorCode::NodeTooOld, "Update the node"))),
-            (1, 2, Some((ErrorCode::ProgramTooOld, "Update this copy of Hearth"))),
-            (u32::MAX, 0, Some((ErrorCode::NodeTooOld, "Update the node"))),
+            (28, 28, Ok(())),
+            (28, 27, Err(ErrorCode::NodeTooOld)),
+            (28, 29, Err(ErrorCode::ProgramTooOld)),
         ] {
-            let found = check_versions(&hello(program, Role::Cli), &hello(node, Role::Node)).err();
-            assert_eq!(
-                found.as_ref().map(|error| error.code),
-                expected.map(|(code, _)| code),
-                "{program}/{node}"
-            );
-            if let (Some(found), Some((_, remedy))) = (found, expected) {
-                assert!(found.remedy.starts_with(remedy), "{}", found.remedy);
-            }
+            let found = check_versions(&hello(program, Role::Cli), &hello(node, Role::Node));
+            assert_eq!(found.map_err(|error| error.code), expected, "{program}/{node}");
         }
     }
 

@@ -79,7 +79,7 @@ pub struct NextDeposit {
     /// Whether Hearth can build a transaction for the deposit. If not, only the deposit file is
     /// available.
     pub has_transaction: bool,
-    /// Amount of each deposit in its file, in Gwei. `None`: the node has an earlier version.
+    /// Amount of each deposit in its file, in Gwei. `None` if there is no file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional, type = "string"))]
     pub file_amount: Option<Gwei>,

@@ -1,5 +1,5 @@
 //! Draws QR codes. The app draws the ones that it shows, so that a server can't put another link in
-//! front of the user's phone. The node only draws them for older apps.
+//! front of the user's phone. The node only draws them for the UI in a browser.
 
 use hearth_text::text;
 use qrcode::{EcLevel, QrCode};
@@ -13,7 +13,7 @@ pub fn draw(request: &LinkCodeRequest) -> Result<LinkCode, UiError> {
 }
 
 /// Creates the QR code of a link as an SVG path of its dark modules.
-pub fn link_code(link: &str) -> Option<LinkCode> {
+fn link_code(link: &str) -> Option<LinkCode> {
     let code = QrCode::with_error_correction_level(link, EcLevel::L).ok()?;
     let size = code.width();
     let colors = code.to_colors();

@@ -27,8 +27,7 @@ use crate::error::{ErrorCode, UiError};
 use crate::follow::{ViewEvent, difference};
 use crate::frame::{Decoder, FrameError, encode};
 use crate::local::{ListenError, Listener};
-use crate::message::{ClientMessage, Hello, Role, ServerMessage, check_versions};
-use crate::older::{LEVEL, restore_alert_kind, translate};
+use crate::message::{ClientMessage, Hello, Role, ServerMessage, check_command, check_versions};
 use crate::publish::Watcher;
 use crate::view::NodeView;
 
@@ -88,6 +87,8 @@ impl Server {
 
         loop {
             let accepted = tokio::select! {
+                // A client that has seen its connection close must not reach this run again.
+                biased;
                 () = stop.cancelled() => break,
                 Some(_ended) = connections.join_next() => continue,
                 accepted = self.listener.accept() => accepted,
@@ -224,7 +225,6 @@ impl<H: Responder> ConnectionServer<H> {
             stream,
             decoder: Decoder::default(),
             chunk: vec![0; READ_CHUNK_BYTES],
-            level: LEVEL,
             stop: self.stop.clone(),
         };
         let mut calls = Calls::default();
@@ -252,8 +252,6 @@ impl<H: Responder> ConnectionServer<H> {
                 Err(_late) => return Err(End::Failed(UiError::new(ErrorCode::TimedOut, None))),
             },
         };
-        check_versions(&program, &node).map_err(End::Failed)?;
-        line.level = program.level;
 
         // A connection has at most one subscription, and a new one replaces the old.
         let mut following: Option<Following> = None;
@@ -261,16 +259,17 @@ impl<H: Responder> ConnectionServer<H> {
             tokio::select! {
                 message = line.receive() => match message? {
                     ClientMessage::Hello(_) => {}
-                    ClientMessage::Subscribe { id } => following = Some(Following::new(id, self.watcher.clone())),
+                    ClientMessage::Subscribe { id } => match check_versions(&program, &node) {
+                        Ok(()) => following = Some(Following::new(id, self.watcher.clone())),
+                        Err(error) => line.answer(Ok((id, Err(error)))).await?,
+                    },
                     ClientMessage::Call { id, .. } if calls.tasks.len() >= MAX_CALLS => {
                         let error = UiError::because(ErrorCode::Busy, format!("{MAX_CALLS} calls already"));
                         line.send(&ServerMessage::Failed { id: Some(id), error }).await?;
                     }
-                    ClientMessage::Call { id, command, mut request } => {
-                        if line.level < LEVEL {
-                            restore_alert_kind(&mut request);
-                        }
-                        match Request::read(program.role, &command, request) {
+                    ClientMessage::Call { id, command, request } => {
+                        let allowed = check_command(&program, &node, &command);
+                        match allowed.and_then(|()| Request::read(program.role, &command, request)) {
                             Ok(request) => calls.start(id, request, Arc::clone(&self.handler)),
                             Err(error) => line.answer(Ok((id, Err(error)))).await?,
                         }
@@ -305,8 +304,6 @@ struct Line<S> {
     decoder: Decoder,
     /// Buffer for a single read.
     chunk: Vec<u8>,
-    /// The client's API level. If it's below [`LEVEL`], messages are translated for the client.
-    level: u32,
     stop: CancellationToken,
 }
 
@@ -326,7 +323,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Line<S> {
 
     /// Sends a message and returns how long the other side took to accept it.
     async fn send(&mut self, message: &ServerMessage) -> Result<Duration, End> {
-        let frame = self.encoded(message).or_else(|error| {
+        let frame = encode(message).or_else(|error| {
             // The message is too long for a frame. The caller receives this error instead.
             let id = match message {
                 ServerMessage::Reply { id, .. } | ServerMessage::Event { id, .. } => Some(*id),
@@ -351,17 +348,6 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Line<S> {
             () = sleep(WRITE_BUDGET) => Err(End::Quiet),
             () = stopped => Err(End::Quiet),
         }
-    }
-
-    /// Encodes a message, after translating it if the client is from an older version.
-    fn encoded(&self, message: &ServerMessage) -> Result<Vec<u8>, FrameError> {
-        if self.level >= LEVEL {
-            return encode(message);
-        }
-        let mut message = serde_json::to_value(message)
-            .map_err(|error| FrameError::Malformed(error.to_string()))?;
-        translate(&mut message, self.level);
-        encode(&message)
     }
 
     /// Sends the result of a finished call.

@@ -115,6 +115,7 @@ fn old_key_shares_are_destroyed_until_too_few_are_left() {
         "operators": 4,
         "awaited": [],
         "own": OldKeyShare::None,
+        "unstopped": [],
         "backups": [],
         "duties": 0,
     });

@@ -48,12 +48,8 @@ pub struct SharedStakeView {
     /// The risk of that threshold, in whole sentences.
     pub risk: String,
     pub step: SharedStep,
-    /// The state and the next step: `headline`, followed by `detail`.
-    pub summary: String,
-    /// One sentence. Earlier nodes send only `summary`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
-    pub headline: Option<String>,
+    /// The state or the next step, in one sentence.
+    pub headline: String,
     /// The sentences below the headline.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
@@ -130,6 +126,14 @@ pub struct SharedStakeView {
 }
 
 impl SharedStakeView {
+    /// The headline, followed by the sentences below it.
+    pub fn summary(&self) -> String {
+        match &self.detail {
+            Some(detail) => format!("{} {detail}", self.headline),
+            None => self.headline.clone(),
+        }
+    }
+
     /// The member who owns this node.
     pub fn own(&self) -> Option<&SharedMember> {
         self.members.iter().find(|member| member.own)

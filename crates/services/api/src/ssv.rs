@@ -195,7 +195,6 @@ pub struct SsvKeys {
     pub history: Option<String>,
     /// Whether SSV operators ran the validators until the owner removed them. Those operators keep
     /// the signing history, so there's no file. Defaults to false.
-    // Older nodes reject unknown fields, so this one is omitted when it isn't set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub ran_in_ssv_network: Option<bool>,
@@ -427,11 +426,10 @@ pub struct SsvTransaction {
     /// Stake that the value covers, with its source.
     pub stake: Option<String>,
     /// Reasons why there may be more stake.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// The transaction for the owner's wallet.
     pub transaction: Option<Transaction>,
-    /// Summary of the transaction. Missing from a node of an earlier version.
+    /// Summary of the transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub sheet: Option<Box<TransactionSheet>>,
@@ -452,7 +450,6 @@ pub struct SsvWatched {
     /// Registrations that the operators ignore or cannot use, with the reason and the action.
     pub ignored: Vec<String>,
     /// Warnings about the stake.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// Latest duties of the validators, up to a hundred.
     pub validators: Vec<SsvDuties>,

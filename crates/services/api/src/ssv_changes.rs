@@ -50,7 +50,7 @@ pub struct SsvPrepared {
     pub phrase: Option<String>,
     /// The transaction for the owner's wallet.
     pub transaction: Transaction,
-    /// Summary of the transaction. Missing from a node of an earlier version.
+    /// Summary of the transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub sheet: Option<Box<TransactionSheet>>,

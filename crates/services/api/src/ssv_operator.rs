@@ -13,7 +13,6 @@ use crate::wallet::Transaction;
 /// The SSV operator that this node runs.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(default)]
 pub struct SsvOperatorView {
     /// The operator's state in a sentence.
     pub sentence: String,
@@ -255,16 +254,14 @@ pub struct SsvOperatorReply {
     /// The prepared transaction.
     pub transaction: Option<Transaction>,
     /// Names of the settings that an import has added to `settings.toml`.
-    #[serde(default)]
     pub settings: Vec<String>,
     /// The steps that remain before an operator with a new key can start working, as sentences.
-    #[serde(default)]
     pub remaining: Vec<String>,
     /// Sentences about the parts of the node that the backup doesn't include.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
     pub left_behind: Vec<String>,
-    /// Summary of the transaction. Missing from a node of an earlier version.
+    /// Summary of the transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub sheet: Option<Box<TransactionSheet>>,

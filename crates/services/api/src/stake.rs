@@ -179,7 +179,7 @@ pub struct PrepareStakeReply {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub file: Option<PreparedFile>,
-    /// Summary of the transaction. Missing from a node of an earlier version.
+    /// Summary of the transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub sheet: Option<Box<TransactionSheet>>,
@@ -199,7 +199,6 @@ pub struct ReportStakeRequest {
 /// The transactions that the node is tracking, and requests that it didn't expect.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(default)]
 pub struct StakeView {
     /// Open requests and those from the last few weeks, newest first.
     pub requests: Vec<FollowedRequest>,

@@ -103,7 +103,4 @@ pub enum TaskSubject {
     Disclosure,
     /// A setting does not fit this computer.
     Setting,
-    /// A subject of a later version.
-    #[serde(other)]
-    Unknown,
 }

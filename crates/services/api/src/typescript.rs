@@ -1,5 +1,6 @@
 //! Generates `bindings/api.ts` from this crate: the UI's TypeScript types, and the constants and
-//! simple rules that it shares with the node. A test checks that the committed file is up to date.
+//! simple rules that it shares with the node. A test checks that the committed file is up to date,
+//! and that it never changes without a new [`API_VERSION`].
 //!
 //! To refresh them: `UPDATE=1 cargo test -p hearth-api typescript`.
 
@@ -23,8 +24,7 @@ use crate::forks::GLOAS_EPOCHS;
 use crate::history::Period;
 use crate::lido::{LIDO, Lido};
 use crate::logs::{LogLevel, MAX_LINES};
-use crate::message::{ClientMessage, PROTOCOL, ServerMessage};
-use crate::older::LEVEL;
+use crate::message::{API_VERSION, ClientMessage, FROZEN_COMMANDS, Hello, PROTOCOL, ServerMessage};
 use crate::reach::ReachWay;
 use crate::rehearsal::{MAX_PRACTICE_OPERATORS, RehearsalMessage, RehearsalRequest};
 use crate::ssv_changes::MAX_PAYMENT_DAYS;
@@ -33,6 +33,8 @@ use crate::view::{HEARTBEAT_MS, NAME_BYTES, OperatorStatus, STALE_MS};
 use crate::web_pages::{GUIDES, SSV_PAGES, SsvPages};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/bindings/api.ts");
+/// The types that work between any two versions. Never edit this file.
+const FROZEN: &str = include_str!("../tests/frozen.ts");
 
 /// Types and commands that were collected so far.
 struct Bindings {
@@ -42,6 +44,14 @@ struct Bindings {
     types: BTreeMap<String, String>,
     /// The body of the `Commands` type, with one line per command.
     commands: String,
+}
+
+impl Bindings {
+    fn new() -> Self {
+        // 64-bit values that can exceed 2^53 are already strings; see `view`.
+        let config = Config::new().with_large_int("number");
+        Self { config, seen: BTreeSet::new(), types: BTreeMap::new(), commands: String::new() }
+    }
 }
 
 impl TypeVisitor for Bindings {
@@ -153,10 +163,7 @@ fn networks() -> String {
 
 /// Returns the contents of `bindings/api.ts`.
 fn bindings() -> String {
-    // 64-bit values that can exceed 2^53 are already strings; see `view`.
-    let config = Config::new().with_large_int("number");
-    let mut all =
-        Bindings { config, seen: BTreeSet::new(), types: BTreeMap::new(), commands: String::new() };
+    let mut all = Bindings::new();
     all.visit::<ClientMessage>();
     all.visit::<ServerMessage>();
     all.visit::<RehearsalRequest>();
@@ -173,7 +180,7 @@ fn bindings() -> String {
     );
     for (name, value) in [
         ("PROTOCOL", u64::from(PROTOCOL)),
-        ("LEVEL", u64::from(LEVEL)),
+        ("API_VERSION", u64::from(API_VERSION)),
         ("HEARTBEAT_MS", HEARTBEAT_MS),
         ("STALE_MS", STALE_MS),
         ("MAX_PRACTICE_OPERATORS", u64::from(MAX_PRACTICE_OPERATORS)),
@@ -231,17 +238,71 @@ fn bindings() -> String {
     text
 }
 
+/// The words of TypeScript code, without its documentation and its layout.
+fn code_of(text: &str) -> Vec<&str> {
+    let code = text.split("/**").map(|part| part.split_once("*/").map_or(part, |(_, rest)| rest));
+    code.flat_map(str::split_whitespace).collect()
+}
+
+/// Whether the code in the file has changed, although its API version hasn't.
+fn needs_new_version(committed: &str, generated: &str) -> bool {
+    let has_same_version = committed.contains(&format!("const API_VERSION = {API_VERSION};"));
+    has_same_version && code_of(committed) != code_of(generated)
+}
+
 #[test]
 fn typescript_types_match_this_crate() {
     let bindings = bindings();
+    let committed = std::fs::read_to_string(FILE).unwrap();
+    assert!(
+        !needs_new_version(&committed, &bindings),
+        "the API has changed, so raise API_VERSION in message.rs"
+    );
+
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(FILE, &bindings).unwrap();
+        return;
     }
-    let committed = std::fs::read_to_string(FILE).unwrap_or_default();
     assert!(
         committed == bindings,
         "{FILE} is stale; refresh it: UPDATE=1 cargo test -p hearth-api typescript"
     );
+}
+
+#[test]
+fn changed_type_needs_a_new_version_and_a_changed_comment_does_not() {
+    let file = |version, comment, field| {
+        format!("const API_VERSION = {version};\ntype A = {{\n  /** {comment} */\n  {field}, }};")
+    };
+    let committed = file(API_VERSION, "Old.", "a: number");
+    let retyped = file(API_VERSION, "Old.", "a: string");
+
+    assert!(needs_new_version(&committed, &retyped));
+    assert!(!needs_new_version(&committed, &file(API_VERSION, "New.", "a: number")));
+    assert!(!needs_new_version(&file(API_VERSION - 1, "Old.", "a: number"), &retyped));
+}
+
+/// Collects the frozen commands, and ignores all others.
+struct FrozenBindings(Bindings);
+
+impl TypeScriptList for FrozenBindings {
+    fn command<Request: TS + 'static, Reply: TS + 'static>(&mut self, name: &str, acts: bool) {
+        if FROZEN_COMMANDS.contains(&name) {
+            self.0.command::<Request, Reply>(name, acts);
+        }
+    }
+}
+
+#[test]
+fn hello_and_frozen_commands_never_change() {
+    let mut frozen = FrozenBindings(Bindings::new());
+    frozen.0.visit::<Hello>();
+    for_typescript(&mut frozen);
+
+    let Bindings { commands, types, .. } = frozen.0;
+    let declarations = Vec::from_iter(types.into_values()).join("\n");
+    let current = format!("type Commands = {{\n{commands}}};\n{declarations}");
+    assert_eq!(code_of(&current).join(" "), code_of(FROZEN).join(" "));
 }
 
 #[test]

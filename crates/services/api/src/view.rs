@@ -109,18 +109,14 @@ pub struct NodeInfo {
     /// Whether it's currently quiet hours, during which only critical alerts are sent.
     pub quiet: bool,
     /// Whether its beacon node has reported that the chain does not finalize.
-    #[serde(default)]
     pub lacks_finality: bool,
     /// Unexpected exits and other incidents of its process.
-    #[serde(default)]
     pub incidents: NodeIncidents,
     /// Whether it keeps its computer awake.
-    #[serde(default)]
     pub awake: KeepAwake,
     /// Next good time to restart it; `None` while it has no duties.
-    #[serde(default)]
     pub restart: Option<RestartTime>,
-    /// The setup checklist. `None` until the clusters have been opened, and from older nodes.
+    /// The setup checklist. `None` until the clusters have been opened.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub setup: Option<SetupView>,
@@ -129,10 +125,8 @@ pub struct NodeInfo {
     #[cfg_attr(test, ts(optional))]
     pub tasks: Option<Vec<OwnerTask>>,
     /// Updates of its programs.
-    #[serde(default)]
     pub updates: UpdatesView,
     /// Ethereum clients that Hearth runs; `None` if it runs none.
-    #[serde(default)]
     pub clients: Option<ClientsView>,
     /// The latest check of the execution clients' fork schedules. `None` before the first one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -147,7 +141,6 @@ pub struct NodeInfo {
     #[cfg_attr(test, ts(optional))]
     pub ssv_operator: Option<crate::ssv_operator::SsvOperatorView>,
     /// Transactions that change the stake.
-    #[serde(default)]
     pub stake: StakeView,
     /// How long the owner's accounts have paid their SSV operators for.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -220,11 +213,9 @@ pub struct NetworkView {
     /// Slots in an epoch.
     pub slots_per_epoch: u64,
     /// Currency of the stake.
-    #[serde(default)]
     pub coin: Coin,
     /// Start of a network upgrade that this version does not support, if the beacon nodes report
     /// one. Nothing is signed from then on.
-    #[serde(default)]
     pub unknown_from_ms: Option<u64>,
     /// Start of Gloas, if the beacon nodes have scheduled it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -242,7 +233,6 @@ pub struct FailedCluster {
     pub reason: String,
     /// The cluster's lock hash, if the cluster can still be backed up. That's the case if its only
     /// problem is that it's on a different network than the beacon nodes.
-    #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
@@ -263,67 +253,47 @@ pub struct ClusterView {
     pub refuses: Option<String>,
     /// Whether `refuses` only reports that this node's own signatures are missing, and nothing is
     /// known to keep it from signing.
-    #[serde(default)]
     pub silent: bool,
     /// Operators that must be online to sign: enough for consensus and for a group signature.
     pub needed: u8,
     /// How many partial signatures make a group signature. The same number of operators must sign
-    /// an exit. Older nodes leave this at 0.
-    #[serde(default)]
+    /// an exit.
     pub threshold: u8,
     /// The cluster's operators, in the order of the cluster definition.
     pub seats: Vec<OperatorStatus>,
     /// Validators of the cluster.
     pub validators: u32,
     /// Number of slashed validators.
-    #[serde(default)]
     pub slashed: u32,
     /// Number of validators for which nothing is signed, because the chain has attestations that
     /// the cluster did not make.
-    #[serde(default)]
     pub signed_elsewhere: u32,
     /// In a committee, the number of validators that doppelganger protection is holding back on
     /// this node.
-    #[serde(default)]
     pub waiting_validators: u32,
     /// Those of the waiting validators for which another client seems to be attesting.
-    #[serde(default)]
     pub doppelganger: Option<DoppelgangerView>,
     /// For how many of the latest duties in a row the operators proposed attestations to a chain
     /// that this node's beacon nodes don't follow.
-    #[serde(default)]
     pub other_chain: u32,
     /// Exiting validators that still have duties.
-    #[serde(default)]
     pub leaving: Option<ExitingValidators>,
     /// A fee recipient that some operators propose, but not yet enough of them.
-    #[serde(default)]
     pub fee_wish: Option<FeeRecipientProposal>,
     /// Absences of its operators.
-    #[serde(default)]
     pub absences: AbsencesView,
-    /// The features that the cluster's runner supports. `None` from older nodes.
-    #[serde(default)]
-    pub features: Option<Vec<Feature>>,
+    /// The features that the cluster's runner supports.
+    pub features: Vec<Feature>,
     /// Whether the settings list builders that the cluster's runner doesn't use.
-    #[serde(default)]
     pub ignores_builder_urls: bool,
-    /// Whether the cluster is a committee, whose validators can belong to others. This is for older
-    /// clients, which don't know `features`.
-    #[serde(default)]
-    pub is_committee: bool,
     /// Whether it is a committee in which no account of this node's owner has a validator.
-    #[serde(default)]
     pub for_customers: bool,
     /// Whether to ask the owner which facts about this node the other operators may see.
-    #[serde(default)]
     pub asks_disclosure: bool,
     /// How many late or missed attestations the charter (the operators' agreement) allows. `None`
     /// if there's no charter.
-    #[serde(default)]
     pub budget: Option<BudgetStatus>,
     /// State of the deposit for its validators.
-    #[serde(default)]
     pub deposit: DepositView,
     /// The stake, if its operators share it through a Safe. No wallet then pays a deposit directly.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -332,39 +302,30 @@ pub struct ClusterView {
     /// Next duty; `None` if none is known.
     pub next_duty: Option<NextDuty>,
     /// Next block and sync committee.
-    #[serde(default)]
     pub upcoming: UpcomingDuties,
     /// Latest duties, oldest first; at most [`STRIP_DUTIES`].
     pub strip: Vec<DutyMark>,
     /// Share of duties that were done.
     pub effectiveness: Effectiveness,
     /// Balance and earnings.
-    #[serde(default)]
     pub earnings: EarningsView,
     /// State of the port mapping on the router.
-    #[serde(default)]
     pub router: RouterState,
     /// An assessment of the clients and infrastructure that the operators have in common.
-    #[serde(default)]
     pub diversity: DiversityView,
     /// Health of the cluster.
     pub health: Health,
     /// Effects of the network upgrade Gloas.
-    #[serde(default)]
     pub gloas: GloasView,
     /// Why the cluster is in a planned wait and when that ends, in whole sentences. Only set while
     /// the wait doesn't need an alert.
-    #[serde(default)]
     pub pause: Option<String>,
     /// Earliest end of that wait, if too few operators sign until then.
-    #[serde(default)]
     pub resumes_ms: Option<u64>,
     /// Whether all operators are waiting, because another client seems to be signing for the
     /// validators.
-    #[serde(default)]
     pub another_signs: bool,
     /// End of the last possible duty, if all validators have an exit on the chain.
-    #[serde(default)]
     pub needed_until_ms: Option<u64>,
 }
 
@@ -384,10 +345,7 @@ pub struct DoppelgangerView {
 impl ClusterView {
     /// Whether the cluster's runner supports `feature`.
     pub fn has(&self, feature: Feature) -> bool {
-        match &self.features {
-            Some(features) => features.contains(&feature),
-            None => feature.is_in_earlier_node(self.is_committee),
-        }
+        self.features.contains(&feature)
     }
 }
 
@@ -417,13 +375,12 @@ pub struct GloasView {
     pub other_blocks: Vec<u8>,
     /// Whether the owner uses builders, but has listed none.
     pub lacks_builders: bool,
-    /// Which builders the operators use. Absent from older nodes.
+    /// Which builders the operators use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub builders: Option<BuildersView>,
     /// Numbers of the connected operators whose nodes need the whole payload and the blobs in every
     /// message about a block.
-    #[serde(default)]
     pub need_whole_blocks: Vec<u8>,
 }
 
@@ -453,9 +410,8 @@ pub(crate) fn cluster_view() -> ClusterView {
         leaving: None,
         fee_wish: None,
         absences: Default::default(),
-        features: None,
+        features: vec![Feature::OwnValidators],
         ignores_builder_urls: false,
-        is_committee: false,
         for_customers: false,
         asks_disclosure: false,
         shared: None,
@@ -482,11 +438,9 @@ pub struct ExitingValidators {
     /// Time at which the last of them has no more duties.
     pub until_ms: u64,
     /// How many of the exits no operator has signed or announced, as far as this node knows.
-    #[serde(default)]
     pub unsigned: u32,
     /// Numbers of the operators that have announced a forced exit or a consolidation of one of
     /// them.
-    #[serde(default)]
     pub announced_by: Vec<u8>,
 }
 
@@ -552,30 +506,23 @@ pub struct OperatorStatus {
     /// The operator's clock minus the local one.
     pub clock_offset_ms: Option<i64>,
     /// Start time of its node, by its own clock.
-    #[serde(default)]
     pub started_ms: Option<u64>,
     /// Whether it has this cluster's lock and its key share.
-    #[serde(default)]
     pub lock: LockCheck,
     /// Whether its node follows the chain.
-    #[serde(default)]
     pub chain: ChainCheck,
     /// Whether another operator has a tested backup.
-    #[serde(default)]
     pub backup: BackupCheck,
     /// Whether the operator has asked this one to take part in a change to the cluster, and is
     /// waiting.
-    #[serde(default)]
     pub asks_change: bool,
     /// Whether it keeps signing attestations without their selection proofs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[cfg_attr(test, ts(as = "Option<bool>", optional))]
     pub lacks_selections: bool,
     /// Why its node may be incompatible with this one, as a sentence without its full stop.
-    #[serde(default)]
     pub misfit: Option<String>,
     /// The condition that the operator's node reports. `None` if it reports none, as with Charon.
-    #[serde(default)]
     pub condition: Option<NodeCondition>,
     /// The start of the newest fork on the operator's beacon nodes, if it reports that its execution
     /// client is outdated. Its condition then names an earlier fork, which both clients have.
@@ -587,14 +534,11 @@ pub struct OperatorStatus {
     #[cfg_attr(test, ts(optional))]
     pub execution_ready: Option<bool>,
     /// When the operator last signed two conflicting messages for one duty.
-    #[serde(default)]
     pub contradicted_ms: Option<u64>,
     /// The clients and infrastructure that the operator's node depends on, as far as they are
     /// known.
-    #[serde(default)]
     pub dependencies: Vec<KnownDependency>,
     /// Clients that Hearth updates for another operator, as that operator reports them.
-    #[serde(default)]
     #[cfg_attr(
         test,
         ts(

@@ -10,7 +10,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::absence::{RestartChoice, RestartRequest};
 use hearth_api::checks::{ChecksReply, ChecksRequest};
 use hearth_api::client::Client;
 use hearth_api::commands::{
@@ -21,7 +20,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::follow::ViewEvent;
 use hearth_api::frame::{Decoder, MAX_FRAME_BYTES, encode};
 use hearth_api::health::HealthState;
-use hearth_api::message::{Hello, PROTOCOL, Role, ServerMessage};
+use hearth_api::message::{API_VERSION, Hello, Role, ServerMessage};
 use hearth_api::publish::ViewSender;
 use hearth_api::server::ConnectionServer;
 use hearth_api::view::{NodeState, NodeView};
@@ -222,44 +221,66 @@ async fn client_requests_the_whole_view_after_a_gap() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn owner_of_a_node_without_restart_is_told_to_stop_and_start_it() {
-    let (ours, mut node) = duplex(1 << 16);
-    let serving = tokio::spawn(async move {
-        let mut decoder = Decoder::default();
-        send(&mut node, &ServerMessage::Hello(Hello { level: 0, ..Hello::for_role(Role::Node) }))
-            .await;
-        assert!(receive(&mut node, &mut decoder).await["hello"].is_object());
-        let id = receive(&mut node, &mut decoder).await["call"]["id"].as_u64().unwrap() as u32;
-        let error = UiError {
-            remedy: "Update the node, or restart it if it was updated while it ran.".into(),
-            ..UiError::because(ErrorCode::UnknownCommand, "restart")
+async fn client_only_sends_frozen_commands_to_a_node_of_another_version() {
+    for (api_version, code) in
+        [(API_VERSION - 1, ErrorCode::NodeTooOld), (API_VERSION + 1, ErrorCode::ProgramTooOld)]
+    {
+        let (ours, mut node) = duplex(1 << 16);
+        let hello = ServerMessage::Hello(Hello { api_version, ..Hello::for_role(Role::Node) });
+        send(&mut node, &hello).await;
+        let mut cli = Client::over(ours, Role::Cli).await.unwrap();
+        assert_eq!(cli.status(StatusRequest {}).await.unwrap_err().code, code);
+
+        let serving = async {
+            let mut decoder = Decoder::default();
+            assert_eq!(receive(&mut node, &mut decoder).await["hello"]["protocol"], 1);
+            let call = receive(&mut node, &mut decoder).await["call"].take();
+            assert_eq!(call["command"], "stop");
+
+            let id = serde_json::from_value(call["id"].clone()).unwrap();
+            let reply = json!({"stopping": true, "within_ms": 0, "consequence": ""});
+            send(&mut node, &ServerMessage::Reply { id, reply }).await;
         };
-        send(&mut node, &ServerMessage::Failed { id: Some(id), error }).await;
-    });
-    let mut cli = Client::over(ours, Role::Cli).await.unwrap();
-    let error = cli.restart(RestartRequest { choice: RestartChoice::Now }).await.unwrap_err();
-    assert_eq!(
-        (error.code, error.details.as_deref()),
-        (ErrorCode::UnknownCommand, Some("restart"))
-    );
-    assert!(error.remedy.ends_with("stop it and start it again."), "{}", error.remedy);
-    serving.await.unwrap();
+        let (reply, ()) = tokio::join!(cli.stop(StopRequest { confirmed: true }), serving);
+        assert!(reply.unwrap().stopping);
+        assert_eq!(cli.follow().unwrap_err().code, code);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn node_only_accepts_frozen_commands_from_a_client_of_another_version() {
+    for (version, code) in [(API_VERSION - 1, "program_too_old"), (API_VERSION + 1, "node_too_old")]
+    {
+        let sender = ViewSender::new(at(0));
+        let stop = CancellationToken::new();
+        let mut program = unread(&sender, &stop, 1 << 16);
+        program.send(&json!({"hello": {"protocol": 1, "level": version, "role": "cli"}})).await;
+        assert_eq!(program.receive().await["hello"]["level"], API_VERSION);
+
+        program.send(&json!({"subscribe": {"id": 1}})).await;
+        assert_eq!(program.receive().await["failed"]["error"]["code"], code);
+
+        for command in Request::NAMES {
+            program.send(&json!({"call": {"id": 2, "command": command, "request": {}}})).await;
+            let is_refused = program.receive().await["failed"]["error"]["code"] == code;
+            assert_eq!(is_refused, !["stop", "restart", "update"].contains(command), "{command}");
+        }
+
+        let request = json!({"confirmed": true});
+        program.send(&json!({"call": {"id": 3, "command": "stop", "request": request}})).await;
+        assert_eq!(program.receive().await["reply"]["reply"]["stopping"], true);
+        assert!(stop.is_cancelled());
+    }
 }
 
 #[tokio::test(start_paused = true)]
 async fn invalid_messages_end_the_connection_with_a_reason() {
-    let hello = json!({"hello": {"protocol": PROTOCOL, "role": "cli"}});
+    let hello = json!({"hello": Hello::for_role(Role::Cli)});
     let framed = |value: &Value| encode(value).unwrap();
     for (name, bytes, code) in [
         ("garbage", b"GET / HTTP/1.1\r\n\r\n".to_vec(), "connection_lost"),
         ("an empty message", vec![0; 4], "connection_lost"),
         ("a call before hello", framed(&json!({"subscribe": {"id": 1}})), "bad_request"),
-        (
-            "an older program",
-            framed(&json!({"hello": {"protocol": PROTOCOL - 1}})),
-            "program_too_old",
-        ),
-        ("a newer program", framed(&json!({"hello": {"protocol": PROTOCOL + 1}})), "node_too_old"),
         ("nothing", Vec::new(), "timed_out"),
         ("garbage after hello", [framed(&hello), vec![0xff; 4]].concat(), "connection_lost"),
         (
@@ -420,7 +441,7 @@ struct Raw {
 async fn raw(sender: &ViewSender, stop: &CancellationToken, buffer: usize) -> Raw {
     let mut raw = unread(sender, stop, buffer);
     assert!(raw.receive().await["hello"].is_object());
-    raw.send(&json!({"hello": {"protocol": PROTOCOL, "role": "window"}})).await;
+    raw.send(&json!({"hello": Hello::for_role(Role::Window)})).await;
     raw
 }
 

@@ -247,7 +247,7 @@ mod tests {
                 "needed": 3, "seats": [], "validators": 1, "next_duty": null, "strip": [], "earnings": earnings,
                 "effectiveness": {"day": null, "week": null, "month": null},
                 "health": {"flame": "lit", "sentence": "4 of 4 operators online.", "here": 4, "spare": 1}});
-            serde_json::from_value(cluster).unwrap()
+            hearth_testkit::cluster_with(&cluster)
         };
         let week = "This week the four of you earned 0.016 ETH. No block was missed.";
         let known = json!({"since_ms": 1, "at_ms": 2, "sentence": week});

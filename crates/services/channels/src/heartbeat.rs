@@ -128,7 +128,7 @@ mod tests {
             "effectiveness": {"day": null, "week": null, "month": null},
             "health": {"flame": "lit", "sentence": "4 of 4 operators online.", "here": 4, "spare": 1}});
         let mut view = NodeView {
-            clusters: vec![serde_json::from_value(cluster).unwrap()],
+            clusters: vec![hearth_testkit::cluster_with(&cluster)],
             ..NodeView::default()
         };
         view.node.state = NodeState::Running;

@@ -29,7 +29,6 @@ use hearth_model::error::UiError;
 use hearth_model::settings::{ChangeConfigReply, ChangeConfigRequest, ConfigReply, ConfigTarget};
 
 pub(crate) use self::change::{Outcome, change};
-pub use self::limits::as_settings_request;
 pub(crate) use self::list::{Running, list, overrides};
 pub(crate) use self::risks::is_always_risky;
 pub use self::secrets::{has_secret, secrets_in_files};

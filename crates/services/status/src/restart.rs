@@ -351,10 +351,7 @@ mod tests {
     #[test]
     fn committee_without_an_operator_to_spare_holds_back_a_restart_only_for_a_block() {
         let of = |block| {
-            view(
-                vec![ClusterView { features: Some(Vec::new()), ..cluster(2, Some(1), block) }],
-                NOW,
-            )
+            view(vec![ClusterView { features: Vec::new(), ..cluster(2, Some(1), block) }], NOW)
         };
         assert!(can_spare_this_node(&of(None)));
         assert_eq!(
@@ -368,10 +365,8 @@ mod tests {
         for slots_apart in 1..150 {
             let mut awaited = AwaitedBlocks::default();
             let is_good = Vec::from_iter((1..=900_u64).map(|slot| {
-                let mut committee = ClusterView {
-                    features: Some(vec![Feature::OperatorKey]),
-                    ..cluster(3, None, None)
-                };
+                let mut committee =
+                    ClusterView { features: vec![Feature::OperatorKey], ..cluster(3, None, None) };
                 committee.upcoming.block_ms =
                     Some(NOW + slot.next_multiple_of(slots_apart) * SLOT_MS);
                 let view = view(vec![committee], NOW + slot * SLOT_MS);

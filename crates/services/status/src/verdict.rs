@@ -238,8 +238,7 @@ mod tests {
 
     fn committee(view: &mut NodeView) {
         operator(view, OwnPart::Works);
-        view.clusters[0].is_committee = true;
-        view.clusters[0].features = None;
+        view.clusters[0].features = vec![Feature::OperatorKey, Feature::SigningHistory];
     }
 
     #[test]

@@ -1,8 +1,16 @@
 import type { AbsencesView, DrillChoice, DrillReply, DrillView, RestartChoice, RestartReply } from "$api";
 
-import { NO_ABSENCES } from "../../model/absences";
 import { START_MS } from "./clocks";
 import type { FakeCluster } from "./world";
+
+export const NO_ABSENCES: AbsencesView = {
+  current: [],
+  request: null,
+  drills: [],
+  contacts: [],
+  informed: [],
+  signed: null,
+};
 
 const HOUR_MS = 3_600_000;
 

@@ -154,7 +154,7 @@ export class FakeBackend implements Backend {
       ...fakePractice(
         world,
         clock,
-        () => this.#forming.show(null).forming,
+        () => this.#forming.show().forming,
         () => {
           this.#publish();
         },
@@ -307,7 +307,7 @@ export class FakeBackend implements Backend {
       return openKeystores(request, unusedExecution(this.world) === null);
     },
     remaining_keys: remainingKeys(),
-    forming: ({ code_of }) => this.#forming.show(code_of),
+    forming: () => this.#forming.show(),
     plan_cluster: (request) => this.#forming.plan(request),
     plan_change: (request) => {
       const { cluster, name, operators } = this.#cluster({ cluster: request.cluster });
@@ -398,6 +398,8 @@ export class FakeBackend implements Backend {
     }
     this.#asked.set(command, this.asked(command) + 1);
     if (!this.world.connected) throw new Failure(ownError("not_running", null));
+    if (this.world.mismatch !== null && !["stop", "restart", "update"].includes(command))
+      throw new Failure(this.world.mismatch);
     if (this.world.failing) throw new Failure(failure);
     if (this.world.late.includes(command)) {
       this.clock.after(60_000, () => this.#handlers[command](request));
@@ -502,6 +504,10 @@ export class FakeBackend implements Backend {
   #begin(): void {
     if (!this.world.connected) {
       this.#onEvent?.({ kind: "lost", error: ownError("not_running", null) });
+      return;
+    }
+    if (this.world.mismatch !== null) {
+      this.#onEvent?.({ kind: "lost", error: this.world.mismatch });
       return;
     }
     this.#sent = this.#view();

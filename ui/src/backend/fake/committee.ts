@@ -16,7 +16,7 @@ import type {
 import texts from "../../../messages/en.node.json";
 import type { Clock } from "../../lib/clock";
 import { needed } from "../../screens/forming/plan";
-import { CODE, DIRECT, refusal } from "./forming";
+import { DIRECT, refusal } from "./forming";
 import { step } from "./guide";
 import { ssvSheet } from "./sheets";
 import { operatorsOf, registrationOf } from "./ssv";
@@ -229,7 +229,6 @@ export class FakeCommittee {
       state: number === undefined ? "not ready" : "ready",
       ready: number !== undefined,
       link: isFree ? `hearth://join/4/seat${position + 1}` : null,
-      code: isFree ? CODE : null,
       words: hasWords ? WORDS : [],
     };
   }

@@ -11,13 +11,12 @@ import type {
 
 import { clientsOf } from "../../model/clients";
 import { RANKS } from "../../model/verdict";
-import { deriveTasks } from "../../model/verdict/earlier-node";
-import type { Known } from "../../model/verdict/tasks";
 import { progress } from "./progress";
 import { resultOf, type Gap } from "./rules";
 import { sharedTasks } from "./shared-stake";
+import { deriveTasks, type TaskFacts } from "./tasks";
 
-export type GuideFacts = Known & {
+export type GuideFacts = TaskFacts & {
   isPractice: boolean;
   hasName: boolean;
   /** Latest message of each notification channel. */

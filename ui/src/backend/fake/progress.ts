@@ -3,7 +3,7 @@ import type { ClusterView, Committee, Forming, FormingSeat, KeysReply, OwnerTask
 import { names } from "../../lib/format";
 import { t } from "../../lib/messages";
 import { has } from "../../model/features";
-import { activation } from "../../model/verdict/activation";
+import { activation } from "./activation";
 import type { Known } from "../../model/verdict/tasks";
 import { operatorName } from "../../model/words";
 import { preventsDeposit } from "../../screens/deposit/progress";

@@ -14,7 +14,7 @@ import { FakeSharedStake, SHORTFALL, type SharedScene } from "./shared-stake";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
 import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
-import { INSTALLED, RELEASE, UNSIGNED_RELEASE } from "./updates";
+import { INSTALLED, mismatch, RELEASE, UNSIGNED_RELEASE } from "./updates";
 import { beacon, friends, guild, HOODI, MAINNET, pubkeyOf, type World } from "./world";
 
 const MINUTE = 60_000;
@@ -713,6 +713,13 @@ export const SCENARIOS = {
     world.losesServer = true;
     world.savedServers = ["sam@office", SIGNING_SERVER];
   },
+  "older-node": (world: World) => {
+    world.mismatch = mismatch("node_too_old");
+    world.updates = RELEASE;
+  },
+  "older-app": (world: World) => {
+    world.mismatch = mismatch("program_too_old");
+  },
   gone: (world: World) => {
     world.connected = false;
   },
@@ -759,6 +766,7 @@ export const ACTS = {
   },
   return: (world: World) => {
     world.connected = true;
+    world.mismatch = null;
     world.stopReason = null;
   },
 } satisfies Record<string, (world: World, nowMs: number) => void>;

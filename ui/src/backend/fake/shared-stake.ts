@@ -324,9 +324,10 @@ export function sharing(
 }
 
 /** Task of a member who can act. */
-export function sharedTasks(cluster: string, { step, summary, proposals }: SharedStakeView): OwnerTask[] {
+export function sharedTasks(cluster: string, { step, headline, detail, proposals }: SharedStakeView): OwnerTask[] {
   if (step === "staking" && !proposals.some((one) => one.can_sign)) return [];
-  return [{ rank: "note", cluster, text: summary, subject: { kind: "shared_stake" } }];
+  const text = detail === undefined ? headline : `${headline} ${detail}`;
+  return [{ rank: "note", cluster, text, subject: { kind: "shared_stake" } }];
 }
 
 /** Shared stake that plays scenes, and the app's copy of its plan. */
@@ -367,7 +368,6 @@ export class FakeSharedStake implements SharedStakeShell {
       threshold: 3,
       risk: RISK,
       step,
-      summary: detail === undefined ? headline : `${headline} ${detail}`,
       headline,
       ...(detail !== undefined && { detail }),
       ...(shortfall !== undefined && { shortfall }),

@@ -1,6 +1,7 @@
-import type { UpdateChoice, UpdatesView } from "$api";
+import type { UiError, UpdateChoice, UpdatesView } from "$api";
 
 import { START_MS } from "./clocks";
+import { nodeText } from "./texts";
 
 export const UP_TO_DATE: UpdatesView = {
   state: { kind: "current" },
@@ -67,6 +68,19 @@ export const UNSIGNED_RELEASE: UpdatesView = {
     page: "https://git.example/owner/name/releases/tag/v0.2.0",
   },
 };
+
+/** The error of a node whose API version differs from the app's. */
+export function mismatch(code: "node_too_old" | "program_too_old"): UiError {
+  const stem = code === "node_too_old" ? "error.nodeTooOld" : "error.programTooOld";
+  const node = code === "node_too_old" ? "0.0.9 (API 1)" : "0.2.0 (API 3)";
+  return {
+    code,
+    message: nodeText(`${stem}.message`),
+    stake: nodeText("error.otherVersion.stake"),
+    remedy: nodeText(`${stem}.remedy`),
+    details: `the node runs Hearth ${node}, and this is Hearth 0.1.0 (API 2)`,
+  };
+}
 
 /** State after a decision. The fake never restarts. */
 export function decide(updates: UpdatesView, choice: UpdateChoice, nowMs: number): UpdatesView {

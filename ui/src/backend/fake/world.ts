@@ -32,10 +32,11 @@ import type {
   StakeView,
   NotificationSettings,
   UpdatesView,
+  UiError,
 } from "$api";
 
 import { atClock } from "../../lib/format";
-import { NO_ABSENCES } from "../../model/absences";
+import { NO_ABSENCES } from "./absences";
 import { markOf, worstDelay } from "../../model/chain";
 import type { CommandName, PracticeKind, StopReason } from "../backend";
 import { FIRST_ABSENCES } from "./absences";
@@ -53,6 +54,25 @@ import { total } from "./history";
 import type { FakeSharedStake } from "./shared-stake";
 import { UP_TO_DATE } from "./updates";
 import type { ConnectionStage } from "./server";
+
+const OBOL_FEATURES: ClusterView["features"] = [
+  "own_validators",
+  "signing_history",
+  "peer_checks",
+  "peer_addresses",
+  "key_shares",
+  "key_changes",
+  "deposits",
+  "exits",
+  "fee_recipient",
+  "builder_urls",
+  "absences",
+  "live_drills",
+  "duty_explanations",
+  "charter",
+  "descriptions",
+  "disclosure",
+];
 
 const STRIP = 32;
 
@@ -199,6 +219,8 @@ export class World {
   alerts: Alert[] = [];
   past: Alert[] = [];
   connected = true;
+  /** The error of a node that has another API version than the app. */
+  mismatch: UiError | null = null;
   /** Why only the user may start the node. */
   stopReason: StopReason | null = null;
   /** Time until a response. */
@@ -306,9 +328,8 @@ export class World {
       leaving: null,
       fee_wish: cluster.feeProposal ?? null,
       absences: cluster.absences,
-      features: cluster.isCommittee === true ? ["operator_key", "signing_history"] : null,
+      features: cluster.isCommittee === true ? ["operator_key", "signing_history"] : OBOL_FEATURES,
       ignores_builder_urls: false,
-      is_committee: cluster.isCommittee ?? false,
       for_customers: cluster.forCustomers ?? false,
       asks_disclosure: cluster.asksDisclosure ?? false,
       gloas: {

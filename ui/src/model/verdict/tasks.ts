@@ -1,7 +1,7 @@
 // Prepares the user's task list for display. The node decides which tasks there are, and supplies their rank, sentence
 // and subject. This file adds each task's buttons (`actions`) and further details (`more`).
 
-import type { ClusterView, Forming, KeysReply, NodeView, OperatorKeyFacts, OwnerTask } from "$api";
+import type { ClusterView, Forming, KeysReply, NodeView, OwnerTask } from "$api";
 
 import { when } from "../../lib/format";
 import { count, t } from "../../lib/messages";
@@ -10,7 +10,6 @@ import type { ClusterRoute, Route } from "../../lib/router";
 import { queueProgress } from "../../screens/deposit/progress";
 import { CLIENTS_TAB } from "../clients";
 import { has } from "../features";
-import { switchIn } from "../key-shares";
 import type { NodeEntry } from "../nodes.svelte";
 import { lostSince } from "../outage";
 import { ownPart } from "../own-part";
@@ -21,23 +20,16 @@ import type { KnownValidator } from "../validator-names";
 import type { Action, Task } from "../verdict";
 import type { Owner } from "../withdrawal-owner.svelte";
 import { operatorName, operatorWaits } from "../words";
-import { scheduledMs } from "./activation";
-import { deriveTasks } from "./earlier-node";
 
-/** Everything that the task list depends on. */
+/** Everything that the tasks' buttons and details depend on. */
 export type Known = {
   view: NodeView;
   nowMs: number;
   /** The state of each cluster's key shares, by cluster id. */
   keys: Readonly<Record<string, KeysReply>>;
-  operatorKey?: OperatorKeyFacts | undefined;
   validators: readonly KnownValidator[];
   /** The cluster that's being set up or changed, if any. */
   forming: Forming | null;
-  /** Whether the user has yet to decide if this computer may sleep. */
-  asksAwake: boolean;
-  /** Whether to prompt the user for answers and backups. The demo doesn't need them. */
-  asks: boolean;
   /** Who owns a cluster's withdrawal address. Without this, it counts as the user's. */
   ownerOf?: (cluster: ClusterView) => Owner;
   /** The seats of a cluster that are the user's own computers. */
@@ -51,9 +43,9 @@ type Details = Pick<Task, "more" | "about" | "actions"> & Partial<Pick<Task, "ra
 
 const NO_DETAILS: Details = { actions: [] };
 
-/** Returns the node's tasks in its own order, with buttons and details. For an older node, derives the tasks first. */
+/** Returns the node's tasks in its own order, with buttons and details. */
 export function tasksIn(known: Known): Task[] {
-  const tasks = known.view.node.tasks ?? deriveTasks(known);
+  const tasks = known.view.node.tasks ?? [];
   return [
     ...tasks.map((task) => ({ rank: task.rank, cluster: task.cluster, text: task.text, ...details(task, known) })),
     ...known.view.clusters.flatMap((cluster) => ownBackupTasks(cluster, known)),
@@ -170,13 +162,17 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
     case "awake":
     case "disclosure":
       return { actions: [{ label: t("verdict.decide"), dialog: subject.kind }] };
-    // These have no buttons. The default case covers subjects that only a newer node knows.
+    // These have no buttons.
     case "selections":
     case "pause":
-    case "unknown":
-    default:
       return NO_DETAILS;
   }
+}
+
+/** Returns when the cluster's first validator activates, or `null` if the chain hasn't scheduled that yet. */
+export function scheduledMs({ id }: ClusterView, { validators }: Known): number | null {
+  const times = validators.flatMap((one) => (one.cluster === id ? (one.activation_ms ?? []) : []));
+  return times.length === 0 ? null : Math.min(...times);
 }
 
 function toAlerts(cluster: string | null): Action {
@@ -233,7 +229,7 @@ function missingOperatorDetails(
   const { text, check } = noteFor([seat], cluster, nowMs, ownSeatsOf?.(cluster));
   const toOperators: Action = { label: t("verdict.details"), route: { name: "operators", cluster: id } };
   const actions: Action[] = [text === null ? toOperators : { label: t("note.copy"), copy: text }];
-  const isChanging = forming !== null || switchIn(keys[id] ?? {}) !== null || seats.some((one) => one.asks_change);
+  const isChanging = forming !== null || (keys[id]?.switch ?? null) !== null || seats.some((one) => one.asks_change);
   if (!isChanging && has(cluster, "key_changes"))
     actions.push({ label: t("operators.replace"), route: { name: "change-keys", cluster: id, operator } });
 

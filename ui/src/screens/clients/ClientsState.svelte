@@ -57,9 +57,9 @@
     return peers === null ? t("ownClients.running") : count("ownClients.peers", peers);
   }
 
-  /** Lists the command-line options that the user has changed. Older nodes don't report these fields. */
-  function changedOptions(client: Partial<ClientView>): Fact[] {
-    const { added_options: added = [], replaced_options: replaced = [], dropped_options: dropped = [] } = client;
+  /** Lists the command-line options that the user has changed. */
+  function changedOptions(client: ClientView): Fact[] {
+    const { added_options: added, replaced_options: replaced = [], dropped_options: dropped } = client;
     return [
       { term: t("ownClients.added"), value: added.filter((name) => !replaced.includes(name)).join(" ") },
       { term: t("ownClients.replaced"), value: replaced.join(" ") },

@@ -44,7 +44,6 @@
   }
 </script>
 
-<!-- Older nodes don't report these fields, so they can be `undefined` as well as `null`. -->
 {#if remedy ?? replacement}
   <div class="buttons gap-2">
     {#if remedy}

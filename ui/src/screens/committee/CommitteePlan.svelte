@@ -72,15 +72,13 @@
     const { address, ...stake } = terms;
     if (address === null || account === null) return false;
 
-    const request = {
+    const reply = await model.act({
       action: "plan",
       terms: { ...stake, account, withdrawal_address: address, amount_eth: STAKE_ETH },
       seat: input.own.seat,
-    } as const;
-    if (await model.act({ ...request, name: input.draft.name.trim() })) return true;
-
-    // Older nodes reject the `name` field, so try again without it.
-    return model.error?.code === "bad_request" && (await model.act(request)) !== null;
+      name: input.draft.name.trim(),
+    });
+    return reply !== null;
   }
 </script>
 

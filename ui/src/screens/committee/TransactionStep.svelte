@@ -22,8 +22,7 @@
   const days = $derived(action === "register" ? Number(selectedDays) : null);
   const quote = $derived(quoteQuery.answer.kind === "done" ? quoteQuery.answer.reply.quote?.sheet : undefined);
 
-  // Older nodes reject the request for a quote. The step then continues without one.
-  const error = $derived(quoteQuery.error?.code === "bad_request" ? null : quoteQuery.error);
+  const { error } = $derived(quoteQuery);
 
   function requestQuote(): void {
     if (days !== null) void quoteQuery.ask({ action: "quote", days });

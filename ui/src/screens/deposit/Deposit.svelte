@@ -12,7 +12,6 @@
   import { amount } from "../../lib/money";
   import { alertId } from "../../model/alerts";
   import { useApp } from "../../model/app.svelte";
-  import { signaturesNeeded } from "../../model/share";
   import { amountIn } from "../../model/currency";
   import { Query } from "../../model/query.svelte";
   import { epochsMs, FINALITY_EPOCHS } from "../../model/waits";
@@ -26,7 +25,7 @@
   import ValidatorName from "../validators/ValidatorName.svelte";
   import AddressOwner from "./AddressOwner.svelte";
   import Conditions from "./Conditions.svelte";
-  import { areSent, fileFor, hasBackup, isSame, neededDeposits, overriding, pendingDeposits, totalOf } from "./deposit";
+  import { areSent, fileFor, hasBackup, isSame, neededDeposits, pendingDeposits, totalOf } from "./deposit";
   import Deposited from "./Deposited.svelte";
   import LidoDeposit from "./LidoDeposit.svelte";
   import MakeDeposit from "./MakeDeposit.svelte";
@@ -56,7 +55,7 @@
   let overrides = $state.raw<DepositCheck[]>([]);
 
   function load(): void {
-    void depositQuery.ask({ cluster: id, ...overriding(overrides) });
+    void depositQuery.ask({ cluster: id, overrides });
     void keysQuery.ask({ cluster: id });
     void clusterQuery.ask({ cluster: id });
   }
@@ -215,7 +214,7 @@
             <p>
               <strong>
                 {app.ownComputers.t("deposit.wholeText", {
-                  threshold: signaturesNeeded(cluster),
+                  threshold: cluster.threshold,
                   amount: formatAmount(step.amount),
                 })}
               </strong>

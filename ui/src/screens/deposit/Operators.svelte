@@ -7,7 +7,7 @@
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
   import { operatorTitle } from "../../model/words";
-  import { backupOf, backupWord, lockWord, needsConfirmation } from "./deposit";
+  import { backupWord, lockWord, needsConfirmation } from "./deposit";
 
   /**
    * Part of the pre-deposit checklist. Lists the other operators whose nodes haven't shown that they have the same
@@ -21,7 +21,7 @@
   const ownSeats = $derived(ownComputers.seats.inCluster(cluster));
   const lockText = (seat: OperatorStatus): string =>
     ownSeats.includes(seat.number) && needsConfirmation(seat) ? t("lock.state.own") : lockWord(seat);
-  const stateOf = (seat: OperatorStatus): string => (about === "lock" ? seat.lock : backupOf(seat));
+  const stateOf = (seat: OperatorStatus): string => (about === "lock" ? seat.lock : seat.backup);
   const unprovenSeats = $derived(
     cluster.seats.filter((seat) => !seat.me && !["proven", "tested"].includes(stateOf(seat))),
   );
@@ -37,7 +37,7 @@
 </script>
 
 {#each unprovenSeats as seat (seat.number)}
-  {const [name, backup] = $derived([operatorTitle(seat), backupOf(seat)] as const)}
+  {const [name, backup] = $derived([operatorTitle(seat), seat.backup] as const)}
   {const statement = $derived(t(about === "lock" ? "lock.confirm" : "deposit.hasBackup", { name }))}
   <div class="row">
     <p>

@@ -9,7 +9,7 @@
   import { Query } from "../../model/query.svelte";
   import type { DepositOrder, PaymentWay } from "../stake/order.svelte";
   import Requests from "../stake/Requests.svelte";
-  import { overriding, waysOf } from "./deposit";
+  import { waysOf } from "./deposit";
   import OverrideCheck from "./OverrideCheck.svelte";
 
   /**
@@ -47,8 +47,7 @@
   const keysharesPath = $derived(keyshares);
   const pendingCount = $derived(pending.length);
   let overrides = $state.raw<DepositCheck[]>([]);
-  const runCheck = (): void =>
-    void checkQuery.ask({ cluster: clusterId, keyshares: keysharesPath, ...overriding(overrides) });
+  const runCheck = (): void => void checkQuery.ask({ cluster: clusterId, keyshares: keysharesPath, overrides });
   $effect(() => {
     // This is always true. Reading the count repeats the check whenever the number of pending deposits changes.
     if (pendingCount >= 0) runCheck();

@@ -4,7 +4,6 @@
   import Head from "../../components/Head.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
-  import { absencesOf } from "../../model/absences";
   import LiveDrills from "./live/LiveDrills.svelte";
   import WhatIf from "./WhatIf.svelte";
 
@@ -15,7 +14,7 @@
   let { cluster }: { cluster: ClusterView } = $props();
 
   /** While a live drill is proposed or running, it moves to the top of the page. */
-  const hasLiveDrill = $derived(absencesOf(cluster).drills.length > 0);
+  const hasLiveDrill = $derived(cluster.absences.drills.length > 0);
 </script>
 
 <Head title={t("nav.drills")} sentence={t("drills.sentence")} />

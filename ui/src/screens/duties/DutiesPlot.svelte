@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { PERIOD_STEP_MS, type Step, type Tally } from "$api";
+  import { PERIOD_STEP_MS, type Step } from "$api";
 
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -29,8 +29,7 @@
     const donePermille = permille(tally);
     if (donePermille === null) return null;
 
-    // Nodes of earlier versions don't report unknown results.
-    const { unknown = 0 } = tally as Partial<Tally>;
+    const { unknown } = tally;
     const delay = tally.mean_delay_milli;
     const notes = [
       tally.missed > 0 && t("effect.missed", { n: tally.missed }),

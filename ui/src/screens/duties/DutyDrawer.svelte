@@ -12,7 +12,6 @@
   import { useApp } from "../../model/app.svelte";
   import { has } from "../../model/features";
   import { markOf, worstDelay } from "../../model/chain";
-  import { signaturesNeeded } from "../../model/share";
   import { operatorName, operatorTitle, dutyKind, markWord } from "../../model/words";
   import ExplorerLink from "../validators/ExplorerLink.svelte";
   import Explained from "./Explained.svelte";
@@ -105,7 +104,7 @@
     <section>
       <h3>{t("drawer.signatures")}</h3>
       <p class="muted small">
-        {t("drawer.arrived", { n: duty.signers.length, needed: signaturesNeeded(cluster) })}
+        {t("drawer.arrived", { n: duty.signers.length, needed: cluster.threshold })}
       </p>
       <ul class="signers">
         {#each cluster.seats as seat (seat.number)}

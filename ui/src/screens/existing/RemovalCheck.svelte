@@ -15,7 +15,7 @@
 
   type Props = {
     pubkeys: readonly string[];
-    /** Where the node opened the keystores. Older nodes don't report it. */
+    /** Where the node opened the keystores. `undefined` if it hasn't said. */
     folder: string | undefined;
     /** `isCopyStale` means that the user overruled the check, so the folder may be a copy that was never renewed. */
     onpassed: (isCopyStale: boolean) => void;
@@ -42,13 +42,11 @@
   let isClosed = false;
 
   async function search(): Promise<RemainingKeys> {
-    const tooOld = { files: [], unchecked: [t("split.check.olderNode")] };
-    if (folder === undefined) return tooOld;
+    if (folder === undefined) return { files: [], unchecked: [t("split.check.noFolder")] };
     try {
       return await app.backend.call("remaining_keys", { folder, validators: [...pubkeys] });
     } catch (thrown) {
-      const { code, message } = asUiError(thrown);
-      return code === "unknown_command" ? tooOld : { files: [], unchecked: [message] };
+      return { files: [], unchecked: [asUiError(thrown).message] };
     }
   }
 

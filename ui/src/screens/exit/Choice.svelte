@@ -9,7 +9,6 @@
   import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { signaturesNeeded } from "../../model/share";
   import { exitState, isAwaited, isOpen, nameOf } from "./exit";
 
   /** Lists a cluster's validators with the state of their exits, and lets the operator select which ones to exit. */
@@ -76,7 +75,7 @@
         </div>
         <div>
           <p id="{id}-{index}-state">
-            {exitState(validator, { seats: cluster.seats, needed: signaturesNeeded(cluster) })}
+            {exitState(validator, { seats: cluster.seats, needed: cluster.threshold })}
             {#if isAwaited(validator, cluster.seats)}<Tag tone="info">{t("exit.yours")}</Tag>{/if}
           </p>
           <p class="small muted">

@@ -9,7 +9,6 @@
   import TypedPhrase from "../../components/TypedPhrase.svelte";
   import { count, t } from "../../lib/messages";
   import type { Query } from "../../model/query.svelte";
-  import { signaturesNeeded } from "../../model/share";
   import Warnings from "../stake/Warnings.svelte";
   import { isLast, nameOf, namesOf, phraseFor, exitState } from "./exit";
 
@@ -34,7 +33,7 @@
   } = $props();
 
   const nonce = $derived(exit.latest?.nonce ?? null);
-  const needed = $derived(signaturesNeeded(cluster));
+  const needed = $derived(cluster.threshold);
 
   /** The validators for which this operator's signature is the last one needed, so that they exit immediately. */
   const exitingNow = $derived(validators.filter((one) => isLast(one, needed)));

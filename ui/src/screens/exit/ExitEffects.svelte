@@ -5,7 +5,6 @@
   import HexValue from "../../components/HexValue.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
-  import { signaturesNeeded } from "../../model/share";
   import { operatorName } from "../../model/words";
   import ForcedExit from "../stake/ForcedExit.svelte";
 
@@ -20,7 +19,7 @@
   <ol>
     <li><strong>{t("exit.final")}</strong> {t("exit.finalText")}</li>
     <li>
-      <strong>{t("exit.takes", { needed: signaturesNeeded(cluster), operators: cluster.seats.length })}</strong>
+      <strong>{t("exit.takes", { needed: cluster.threshold, operators: cluster.seats.length })}</strong>
       {t("exit.takesText")}
       {#if charonOperators.length > 0}
         <span class="muted">{t("exit.charon", { names: charonOperators.join(", ") })}</span>

@@ -21,7 +21,7 @@ export function nameOf({ index, pubkey }: ValidatorDetail): string {
  * Whether this operator can sign the exit: the validator is active, and its exit still needs this operator's signature.
  */
 export function isOpen({ stage, exit, exit_ms }: ValidatorDetail, seats: Seats): boolean {
-  if (stage !== "active" || isScheduled(exit_ms)) return false;
+  if (stage !== "active" || exit_ms !== null) return false;
   if (exit === null) return true;
   return exit.stage === "agreeing" && !isSignedByMe(exit, seats);
 }
@@ -48,7 +48,7 @@ export function phraseFor(validators: Validators): string {
 /** Describes the state of a validator's exit, or of the validator itself if it isn't exiting. */
 export function exitState({ stage, exit, exit_ms, paid_out }: ValidatorDetail, { seats, needed }: Signers): string {
   if (paid_out) return t("exit.paidOut");
-  if (stage === "active" && isScheduled(exit_ms)) return t("exit.until", { when: when(exit_ms, Date.now()) });
+  if (stage === "active" && exit_ms !== null) return t("exit.until", { when: when(exit_ms, Date.now()) });
   if (exit === null || stage === "inactive" || stage === "slashed") return t(`validator.stage.${stage}`);
   if (exit.stage === "agreeing")
     return t("exit.agreeing", { n: exit.operators.length, needed, names: signerNames(exit, seats) });
@@ -74,17 +74,12 @@ export function summary(validators: Validators, seats: Seats): string {
 
 /** Whether an exit has enough signatures or is on the chain, while the validator still has duties. */
 export function isExiting(validator: ValidatorDetail): boolean {
-  return isExitRequested(validator) && (isScheduled(validator.exit_ms) || validator.exit?.stage !== "agreeing");
+  return isExitRequested(validator) && (validator.exit_ms !== null || validator.exit?.stage !== "agreeing");
 }
 
 /** Whether an operator has signed the exit or the chain has one, and the validator hasn't exited or been slashed. */
 function isExitRequested({ stage, exit, exit_ms }: ValidatorDetail): boolean {
-  return (exit !== null || isScheduled(exit_ms)) && stage !== "inactive" && stage !== "slashed";
-}
-
-/** Whether the chain has scheduled the exit. Older nodes don't report this, so it can be `undefined`. */
-function isScheduled(exitMs: number | null | undefined): exitMs is number {
-  return typeof exitMs === "number";
+  return (exit !== null || exit_ms !== null) && stage !== "inactive" && stage !== "slashed";
 }
 
 function isSignedByMe(exit: ExitDetail, seats: Seats): boolean {

@@ -5,7 +5,7 @@
   import { bytes } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { isChange } from "../../model/key-shares";
-  import { isSameAddress, lidoOf, severalAddresses, splitOf } from "./plan";
+  import { isSameAddress, lidoOf, severalAddresses } from "./plan";
 
   /**
    * Tells someone who has been invited to a cluster what they need, what they get and what they risk by taking a seat.
@@ -41,7 +41,7 @@
     {/if}
   </dd>
   <dt>{t("join.risk")}</dt>
-  <dd>{t(isOwn && splitOf(plan).length > 0 ? "join.ownStake" : "join.onlyDeposit")}</dd>
+  <dd>{t(isOwn && plan.split.length > 0 ? "join.ownStake" : "join.onlyDeposit")}</dd>
 </dl>
 
 <style>

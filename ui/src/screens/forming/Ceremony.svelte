@@ -4,7 +4,6 @@
   import Card from "../../components/Card.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { splitOf } from "./plan";
   import { seatName, stepWord } from "./words";
 
   /** Shows the steps of a running key ceremony (DKG), and which operators it's waiting for. */
@@ -34,7 +33,7 @@
           aria-current={listedStep === step ? "step" : undefined}
         >
           <span aria-hidden="true">{listedStep < step ? "✓" : listedStep + 1}</span>
-          {stepWord(listedStep, splitOf(forming.plan).length > 0)}
+          {stepWord(listedStep, forming.plan.split.length > 0)}
           <span class="aside">{listedStep < step ? t("ceremony.done") : ""}</span>
         </li>
       {/each}

@@ -5,7 +5,6 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
-  import { changeIn } from "../../model/key-shares";
   import Risk from "../shared/Risk.svelte";
   import ChangeFacts from "./ChangeFacts.svelte";
   import PlanFacts from "./PlanFacts.svelte";
@@ -26,7 +25,7 @@
   const unconfirmedCount = $derived(
     forming.seats.filter((seat) => seat.number !== forming.me && !seat.named && !seat.agreed).length,
   );
-  const change = $derived(changeIn(forming));
+  const change = $derived(forming.change);
 
   /** Whether a new operator is joining a cluster with real money, so that everyone must have spoken with them. */
   const needsContact = $derived(change?.needs_contact ?? false);

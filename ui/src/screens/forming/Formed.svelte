@@ -9,7 +9,7 @@
   import { setupOf } from "../../model/setup";
   import OldSigner from "../existing/OldSigner.svelte";
   import { screenAfter } from "../setup/path";
-  import { lidoOf, splitOf } from "./plan";
+  import { lidoOf } from "./plan";
 
   /** Announces that the key ceremony has created the cluster, and says what comes next. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
@@ -19,7 +19,7 @@
   const formed = $derived(forming.formed);
 
   /** Whether the cluster took over existing validators by splitting their keys. */
-  const isSplit = $derived(splitOf(forming.plan).length > 0);
+  const isSplit = $derived(forming.plan.split.length > 0);
   const nextStepText = $derived.by(() => {
     if (isSplit) return ownComputers.t("split.formedNext");
     if (forming.plan.shared !== undefined) return t("shared.formedNext");

@@ -13,7 +13,6 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { hasGloas } from "../../model/forks";
-  import { changeIn } from "../../model/key-shares";
   import Keystores from "../existing/Keystores.svelte";
   import MissingClient from "../shared/MissingClient.svelte";
   import ConfirmWords from "./ConfirmWords.svelte";
@@ -31,7 +30,7 @@
   import FormingProblem from "./FormingProblem.svelte";
   import { savedCharonSeats } from "./plan-drafts";
   import WaitingNodes from "./WaitingNodes.svelte";
-  import { failedHere, guestsOf, isOrganizer, reachOf, stageSentence } from "./words";
+  import { failedHere, guestsOf, isOrganizer, stageSentence } from "./words";
 
   /**
    * The screen for a cluster that's being created or changed. It polls the node, and shows the current stage:
@@ -53,8 +52,8 @@
 
   /** `undefined` until the node has replied, and `null` if no cluster is being set up. */
   const forming = $derived(model.forming);
-  const change = $derived(forming ? changeIn(forming) : null);
-  const reach = $derived(forming ? reachOf(forming) : null);
+  const change = $derived(forming ? forming.change : null);
+  const reach = $derived(forming ? forming.reach : null);
 
   /**
    * Whether to offer Obol's relays. Operators who were added by node record (`named`), such as Charon users, only

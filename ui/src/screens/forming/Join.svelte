@@ -28,7 +28,7 @@
   import IpNotice from "./IpNotice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
-  import { addressIn, invitedSeats, mayInvite, splitOf } from "./plan";
+  import { addressIn, invitedSeats, mayInvite } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
   import Requirements from "./Requirements.svelte";
   import RiskList from "./RiskList.svelte";
@@ -112,7 +112,7 @@
   const seats = $derived(
     invite !== null && isNew ? invitedSeats(invite, own.seat.nickname, app.ownComputers.inInvite(invite)) : null,
   );
-  const isSplit = $derived(invite !== null && splitOf(invite.plan).length > 0);
+  const isSplit = $derived(invite !== null && invite.plan.split.length > 0);
   app.frame.preview(() => seats);
   $effect(() => {
     app.frame.invited = seats === null ? null : { seats, isSplit };

@@ -5,7 +5,6 @@
   import Dialog from "../../components/Dialog.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { changeIn } from "../../model/key-shares";
   import { isServerCopy, PRIVATE_FOLDER } from "../existing/server-copy";
   import { isOrganizer } from "./words";
 
@@ -29,7 +28,7 @@
     if (forming.stage === "ceremony") {
       return { title: t("leave.ceremony"), text: ownComputers.t("leave.ceremonyText"), act: t("leave.stop") };
     }
-    if (changeIn(forming) !== null && isOrganizer(forming)) {
+    if (forming.change !== null && isOrganizer(forming)) {
       return { title: t("leave.change"), text: t("leave.changeText"), act: t("leave.endChange") };
     }
     if (isOrganizer(forming)) {

@@ -14,7 +14,6 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import IpNotice from "./IpNotice.svelte";
-  import { splitOf } from "./plan";
 
   type Props = {
     desktop: AppShell;
@@ -44,7 +43,7 @@
   );
 
   /** A node can't take a seat for an existing validator until it has looked that validator up. */
-  const needsBeacon = $derived(splitOf(forming.plan).length > 0);
+  const needsBeacon = $derived(forming.plan.split.length > 0);
   const beaconUrl = $derived(textIn(ownComputers.beaconUrl));
   const lacksBeacon = $derived(needsBeacon && beaconUrl === null);
   const statusId = $props.id();

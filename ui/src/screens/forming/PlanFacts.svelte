@@ -10,7 +10,7 @@
   import Controller from "../controller/Controller.svelte";
   import Parts from "../shared/Parts.svelte";
   import { rowsOf } from "../shared/planned";
-  import { lidoOf, needed, severalAddresses, splitOf } from "./plan";
+  import { lidoOf, needed, severalAddresses } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
   import RiskList from "./RiskList.svelte";
   import { riskFactsOf } from "./risks";
@@ -43,7 +43,7 @@
   const multipleAddresses = $derived(severalAddresses(plan));
   const stakeRange = $derived(stakesIn(plan.network));
   const total = $derived(amountIn(plan.network, String(32_000_000_000n * BigInt(plan.validators))));
-  const splitKeys = $derived(splitOf(plan));
+  const splitKeys = $derived(plan.split);
   const stakeMessageKey = $derived.by(() => {
     const isAlreadyStaked = isChange || splitKeys.length > 0;
     if (isAlreadyStaked) return "forming.staked";

@@ -9,7 +9,6 @@
   import OldHistory from "../existing/OldHistory.svelte";
   import RemoveKeys from "../existing/RemoveKeys.svelte";
   import FixOwnCheck from "./FixOwnCheck.svelte";
-  import { splitOf } from "./plan";
   import { failedHere, seatName } from "./words";
 
   /**
@@ -43,14 +42,13 @@
   );
   const awaitedNames = $derived(awaitedSeats.map((seat) => seatName(seat, forming.me)).join(", "));
 
-  const splitsOwnKeys = $derived(forming.me === 1 && splitOf(forming.plan).length > 0);
+  const splitsOwnKeys = $derived(forming.me === 1 && forming.plan.split.length > 0);
 
   /** The progress of removing the keys from the old client. "shown" means that its dialog is open. */
   let removal = $state<"due" | "shown" | "done">("due");
   const areKeysRemoved = $derived(removal === "done");
 
   // Only ask for the history once the keys are removed, because an earlier export would lack the last attestations.
-  // Older nodes don't send a history, and don't report `old_history`.
   const asksForHistory = $derived(areKeysRemoved && forming.old_history !== undefined);
   const foundHistory = $derived(forming.old_history?.found ?? null);
   let enteredPath = $state<string | null>(null);
@@ -147,7 +145,7 @@
 </Card>
 {#if removal === "shown"}
   <RemoveKeys
-    pubkeys={splitOf(forming.plan)}
+    pubkeys={forming.plan.split}
     keys={forming.keys_to_remove}
     after={t("split.remove.stop")}
     onremoved={(isCopyStale) => {

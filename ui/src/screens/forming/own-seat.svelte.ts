@@ -1,4 +1,4 @@
-import type { OwnSeat, SettingsReply } from "$api";
+import type { OwnSeat } from "$api";
 
 import { textIn } from "../../lib/input";
 import { t } from "../../lib/messages";
@@ -64,10 +64,9 @@ export class OwnSeatInput {
     return seen === "" ? "" : `${seen} ${t("disclosure.turnOff")}`;
   }
 
-  /** Whether the node can plan a cluster on `network`. Older nodes don't list their networks, so any is allowed. */
+  /** Whether the node can plan a cluster on `network`. Any is allowed until the settings have loaded. */
   canPlan(network: string): boolean {
-    const { networks = [network] }: Partial<SettingsReply> = this.#settings.reply ?? {};
-    return networks.includes(network);
+    return this.#settings.reply?.networks.includes(network) ?? true;
   }
 
   /** A message about what's still missing, or `null` if the input is complete. */

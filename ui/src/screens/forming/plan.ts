@@ -11,18 +11,9 @@ export function needed(operators: number): number {
   return Math.ceil((operators * 2) / 3);
 }
 
-/**
- * Returns a plan's withdrawal addresses if it has more than one, or else an empty list. Older nodes don't report them.
- */
-export function severalAddresses({
-  withdrawals = [],
-}: Partial<Pick<ClusterPlan, "withdrawals">>): readonly AddressShare[] {
+/** Returns a plan's withdrawal addresses if it has more than one, or else an empty list. */
+export function severalAddresses({ withdrawals }: Pick<ClusterPlan, "withdrawals">): readonly AddressShare[] {
   return withdrawals.length > 1 ? withdrawals : [];
-}
-
-/** Returns the public keys of the existing validators whose keys a plan splits. Older nodes don't report them. */
-export function splitOf({ split = [] }: Partial<Pick<ClusterPlan, "split">>): readonly string[] {
-  return split;
 }
 
 /** If `address` is Lido's withdrawal vault on some network, returns Lido's details for that network. */

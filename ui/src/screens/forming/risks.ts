@@ -4,7 +4,7 @@
 import type { ClusterPlan, CommitteeTerms, SeatKind } from "$api";
 
 import { count, t } from "../../lib/messages";
-import { needed, splitOf } from "./plan";
+import { needed } from "./plan";
 
 /** The facts of a plan that decide what can go wrong with it. */
 export type RiskFacts = {
@@ -40,7 +40,7 @@ export function riskFactsOf(plan: ClusterPlan, own = 1, isOrganizer = own > 1): 
     threshold: plan.threshold,
     own,
     thresholdWarning: plan.threshold_warning,
-    splitBy: splitOf(plan).length > 0 ? splitBy : undefined,
+    splitBy: plan.split.length > 0 ? splitBy : undefined,
     sharedRisk: plan.shared?.risk,
   };
 }

@@ -1,10 +1,9 @@
 // Texts and predicates for the screens that set up a cluster. `Forming` is the state of that setup, which either
 // creates a new cluster or changes an existing one. The organizer has seat 1 and invites the others.
 
-import type { ClusterView, Forming, FormingSeat, Reachability, SeatCheckKind } from "$api";
+import type { ClusterView, Forming, FormingSeat, SeatCheckKind } from "$api";
 
 import { t } from "../../lib/messages";
-import { changeIn } from "../../model/key-shares";
 import { operatorTitle } from "../../model/words";
 
 /**
@@ -17,12 +16,8 @@ export function nameIn(cluster: ClusterView | null, number: number): string {
 
 /**
  * The number that a seat's operator has in the cluster. In a changed cluster, it can differ from the seat's number.
- * Older nodes don't report it.
  */
-export function numberOf({
-  number,
-  operator = null,
-}: Pick<FormingSeat, "number"> & Partial<Pick<FormingSeat, "operator">>): number {
+export function numberOf({ number, operator }: Pick<FormingSeat, "number" | "operator">): number {
   return operator ?? number;
 }
 
@@ -57,17 +52,9 @@ export function stageSentence({ stage, seats, me }: Forming, say = t): string {
   return say(me === 1 ? "forming.stage.inviting" : "forming.stage.invited");
 }
 
-/** Returns the operators who didn't respond in the last key ceremony. Older nodes don't report `silent`. */
-export function silentOperators({
-  silent = [],
-  seats,
-}: Pick<Forming, "seats"> & Partial<Pick<Forming, "silent">>): FormingSeat[] {
+/** Returns the operators who didn't respond in the last key ceremony. */
+export function silentOperators({ silent, seats }: Pick<Forming, "seats" | "silent">): FormingSeat[] {
   return seats.filter((seat) => silent.includes(seat.number));
-}
-
-/** How the other operators can reach this node. Older nodes don't report this. */
-export function reachOf({ reach }: Partial<Pick<Forming, "reach">>): Reachability | null {
-  return reach ?? null;
 }
 
 /** Lists the checks that this computer has failed. */
@@ -81,7 +68,7 @@ export function stays(seat: FormingSeat, forming: Forming, changed: ClusterView 
   const number = numberOf(seat);
   return (
     typeof seat.operator === "number" &&
-    changeIn(forming)?.leaving.includes(number) === false &&
+    forming.change?.leaving.includes(number) === false &&
     // A higher number belongs to an operator who is being added.
     number <= (changed?.seats.length ?? Infinity)
   );
@@ -90,7 +77,7 @@ export function stays(seat: FormingSeat, forming: Forming, changed: ClusterView 
 /** Names the operator who has taken a seat, or who is expected to take it. */
 export function seatTitle(seat: FormingSeat, forming: Forming, changed: ClusterView | null): string {
   if (seat.taken) return seatName(seat, 0);
-  if (changeIn(forming) === null) return t("seatPlan.seat", { number: seat.number });
+  if (forming.change === null) return t("seatPlan.seat", { number: seat.number });
   return stays(seat, forming, changed) ? nameIn(changed, numberOf(seat)) : t("seats.newcomer");
 }
 

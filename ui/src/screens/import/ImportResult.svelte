@@ -16,8 +16,7 @@
   const app = useApp();
   /** The cluster can't perform duties until the user sets a beacon node. */
   const needsBeaconNode = $derived(app.node.view?.beacons.length === 0);
-  // Older nodes don't send `settings`.
-  const { settings = [] }: Partial<NewClusterReply> = $derived(reply);
+  const { settings } = $derived(reply);
   const facts = $derived([
     { term: t("imported.operator"), value: String(reply.operator) },
     { term: t("imported.validators"), value: count("validators", reply.validators) },

@@ -5,7 +5,6 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { Pile } from "../../model/saved-backups.svelte";
-  import { signaturesNeeded } from "../../model/share";
 
   /**
    * Warns about each drive that holds a threshold of a cluster's backups. With `isBeforeSaving`, it also warns about
@@ -13,7 +12,7 @@
    */
   let { cluster, isBeforeSaving }: { cluster: ClusterView; isBeforeSaving: boolean } = $props();
   const { savedBackups } = useApp();
-  const threshold = $derived(signaturesNeeded(cluster));
+  const threshold = $derived(cluster.threshold);
   const isFull = ({ seats }: Pile): boolean => seats.length >= threshold;
   const piles = $derived(savedBackups.pilesAtThreshold(cluster).filter((pile) => isBeforeSaving || isFull(pile)));
 

@@ -11,7 +11,7 @@
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { custody, earlierIn, switchIn } from "../../model/key-shares";
+  import { custody } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import BackupAndTest from "./BackupAndTest.svelte";
   import KeyChoice from "./KeyChoice.svelte";
@@ -51,8 +51,8 @@
   /** Whether the page is about the operator key: the user chose it, or there are no key shares to back up. */
   const ofOperator = $derived(operatorKey !== undefined && (choseOperator || keyInfo?.shares.length === 0));
 
-  const pendingSwitch = $derived(keyInfo === null ? null : switchIn(keyInfo));
-  const oldGenerations = $derived(keyInfo === null ? [] : earlierIn(keyInfo));
+  const pendingSwitch = $derived(keyInfo === null ? null : keyInfo.switch);
+  const oldGenerations = $derived(keyInfo === null ? [] : keyInfo.earlier);
 
   const agoOrNever = (ms: number | null): string => (ms === null ? t("keys.never") : ago(ms, node.nowMs));
   function testSentence(testedMs: number | null): string {

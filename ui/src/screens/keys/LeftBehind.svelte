@@ -2,7 +2,7 @@
   import Disclosure from "../../components/Disclosure.svelte";
   import { t } from "../../lib/messages";
 
-  /** Lists what a backup or an import doesn't include, in sentences from the node. Older nodes don't send any. */
+  /** Lists what a backup or an import doesn't include, in sentences from the node. */
   let {
     reply,
     folds = false,

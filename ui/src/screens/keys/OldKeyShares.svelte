@@ -7,7 +7,7 @@
   import { ago, names } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { leftToDestroy, unstoppedIn } from "../../model/key-shares";
+  import { leftToDestroy } from "../../model/key-shares";
   import { operatorName } from "../../model/words";
   import DestroyOldShares from "./DestroyOldShares.svelte";
   import LostKeyShare from "./LostKeyShare.svelte";
@@ -31,7 +31,7 @@
   let lostOperator = $state<OperatorStatus | null>(null);
   /** Operators who haven't stopped using an old key share, and so are holding up the new ones. */
   const blockingOperators = $derived(
-    cluster.seats.filter((seat) => generations.some((old) => unstoppedIn(old).includes(seat.number))),
+    cluster.seats.filter((seat) => generations.some((old) => old.unstopped.includes(seat.number))),
   );
   /** The generations in which this operator's key share is no longer used, but hasn't been destroyed. */
   const destroyable = $derived(generations.filter((old) => old.own === "stopped"));

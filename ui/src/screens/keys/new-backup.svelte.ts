@@ -65,9 +65,8 @@ export class NewBackup {
     const keys = this.app.custody.keys[cluster ?? ""];
     if (keys === undefined || (keys.backed_up_ms ?? 0) < atMs) return null;
 
-    // Older nodes don't list their backups. The newest one comes last, with `~` expanded to the home directory.
-    const { backups = [] }: { backups?: string[] } = keys;
-    const newest = backups.at(-1);
+    // The newest backup comes last, with `~` expanded to the home directory.
+    const newest = keys.backups.at(-1);
     return newest?.endsWith(path.replace(/^~/, "")) === true ? newest : null;
   }
 }

@@ -15,7 +15,6 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import { signaturesNeeded } from "../../model/share";
   import { operatorName } from "../../model/words";
 
   /**
@@ -67,7 +66,7 @@
       fact(
         t("feeRecipient.proposed", {
           names: proposers.map(operatorName).join(", "),
-          needed: signaturesNeeded(cluster),
+          needed: cluster.threshold,
         }),
         proposed,
       ),
@@ -110,7 +109,7 @@ votes, and the user may have made a different one. -->
       <p role="status">{t("feeRecipient.withdrawn")}</p>
     {/if}
     <ErrorCard error={withdrawal.error} />
-    <p>{t("feeRecipient.text", { needed: signaturesNeeded(cluster), operators: cluster.seats.length })}</p>
+    <p>{t("feeRecipient.text", { needed: cluster.threshold, operators: cluster.seats.length })}</p>
     {#if currentRecipients.length > 1}<p><strong>{t("feeRecipient.several")}</strong></p>{/if}
     {#if charonOperators.length > 0}
       <p class="muted">

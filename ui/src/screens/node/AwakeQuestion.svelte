@@ -12,10 +12,7 @@
 
   async function answer(keepAwake: boolean): Promise<void> {
     const isSaved = await settings.change({ keep_awake: keepAwake });
-    if (!isSaved) return;
-
-    app.custody.asksAwake = false;
-    app.dialog = null;
+    if (isSaved) app.dialog = null;
   }
 </script>
 

@@ -3,7 +3,6 @@
   import Switch from "../../components/Switch.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { buildersOf } from "../../model/builders";
   import { followSettings } from "../../model/settings.svelte";
   import ClusterBuilders from "./ClusterBuilders.svelte";
   import ListSetting from "./ListSetting.svelte";
@@ -45,7 +44,7 @@
         />
       {/if}
       {#each clusters as cluster (cluster.id)}
-        {const builders = $derived(buildersOf(cluster))}
+        {const builders = $derived(cluster.gloas.builders)}
         {#if builders !== undefined && (saved.builders || builders.support.length > 0)}
           <ClusterBuilders {cluster} {builders} nodeSettings={builderSettings} />
         {/if}

@@ -3,7 +3,6 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Switch from "../../components/Switch.svelte";
   import { t } from "../../lib/messages";
-  import { absencesOf } from "../../model/absences";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
   import { operatorTitle } from "../../model/words";
@@ -16,7 +15,7 @@
   const decision = new Query(backend, "allow_contact");
   const contacts = $derived(
     (node.view?.clusters ?? []).flatMap((cluster) =>
-      absencesOf(cluster).contacts.map(({ operator, goes_to: goesTo, allowed }) => {
+      cluster.absences.contacts.map(({ operator, goes_to: goesTo, allowed }) => {
         const seat = cluster.seats.find(({ number }) => number === operator);
         return {
           id: `${cluster.id} ${operator}`,

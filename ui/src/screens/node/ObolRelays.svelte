@@ -9,7 +9,6 @@
    */
   let { settings }: { settings: SettingsModel } = $props();
   const savedRelays = $derived(settings.reply?.settings.relays ?? []);
-  // Older nodes don't send `obol_relays`.
   const relaysToAdd = $derived((settings.reply?.obol_relays ?? []).filter((relay) => !savedRelays.includes(relay)));
   const privacyNote = $derived(settings.reply?.relay_learns ?? "");
 </script>

@@ -2,11 +2,11 @@
   import type { ClusterView, OperatorStatus } from "$api";
 
   import { t } from "../../lib/messages";
-  import { absencesOf, absenceSentence } from "../../model/absences";
+  import { absenceSentence } from "../../model/absences";
 
   /** Shows an operator's planned downtime, and whether this node has notified them that their node is offline. */
   let { cluster, seat, nowMs }: { cluster: ClusterView; seat: OperatorStatus; nowMs: number } = $props();
-  const { current, informed } = $derived(absencesOf(cluster));
+  const { current, informed } = $derived(cluster.absences);
   const seatAbsences = $derived(
     current.filter(({ operator, until_ms: untilMs }) => operator === seat.number && nowMs < untilMs),
   );

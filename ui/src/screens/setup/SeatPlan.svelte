@@ -43,9 +43,7 @@
 
   const protocol = $derived.by(() => {
     if (mixesWithSsv) return null;
-    if (query.answer.kind === "done") return query.answer.reply.protocol;
-    // An older node doesn't have this command, and can only form Obol clusters.
-    return query.error?.code === "unknown_command" && !seats.includes("professional") ? "obol" : null;
+    return query.answer.kind === "done" ? query.answer.reply.protocol : null;
   });
 
   function goToPlan(): void {

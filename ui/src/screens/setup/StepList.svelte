@@ -7,7 +7,6 @@
   import { useApp } from "../../model/app.svelte";
   import { routeOfStep } from "../../model/setup";
   import { wizardStep, wizardSteps, type ListedStep } from "../existing/steps";
-  import { splitOf } from "../forming/plan";
   import ClientsProgress from "./ClientsProgress.svelte";
   import { pageOf, pendingInvitation } from "./path";
 
@@ -30,7 +29,7 @@
     const { forming, splitCluster } = newCluster;
     const formed = splitCluster === setup.cluster ? node.cluster(splitCluster ?? "") : null;
     const isSplit = forming
-      ? splitOf(forming.plan).length > 0
+      ? forming.plan.split.length > 0
       : formed !== null || pendingInvitation(app)?.isSplit === true;
     if (!isSplit) return setup.steps;
 

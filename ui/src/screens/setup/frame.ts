@@ -4,7 +4,6 @@
 import type { Seating } from "../../components/ring/seats";
 import type { Route } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
-import { changeIn } from "../../model/key-shares";
 import { setupOf } from "../../model/setup";
 import { clusterSeating } from "../cluster/seating";
 import { asksPlace, isConnecting, pendingInvitation } from "./path";
@@ -46,7 +45,7 @@ export function shownSeating(app: App, ownName: string): Seating {
 
   const lobby = route.name === "forming" ? newCluster.forming : newCluster.unfinished;
   // A plan that was made elsewhere has no seats at first.
-  if (lobby && lobby.seats.length > 0) return lobbySeating(lobby, node.cluster(changeIn(lobby)?.cluster ?? ""));
+  if (lobby && lobby.seats.length > 0) return lobbySeating(lobby, node.cluster(lobby.change?.cluster ?? ""));
   const previewed = frame.planned ?? pendingInvitation(app)?.seats;
   if (previewed !== undefined) return plannedSeating(previewed);
 

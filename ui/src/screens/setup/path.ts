@@ -6,7 +6,6 @@ import type { FormingStage, NodeView, SetupStepKind } from "$api";
 import type { Route } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
 import { currentStep } from "../../model/committee.svelte";
-import { changeIn } from "../../model/key-shares";
 import { setupOf } from "../../model/setup";
 import { wizardStep } from "../existing/steps";
 
@@ -68,7 +67,7 @@ export function shownStep({ router, node, newCluster, committee, place }: App): 
   const { route } = router;
   const { forming } = newCluster;
   if (route.name === "committee") return committee.unfinished && (currentStep(committee.unfinished)?.kind ?? null);
-  if (route.name === "forming") return forming && changeIn(forming) === null ? STEP_OF_STAGE[forming.stage] : null;
+  if (route.name === "forming") return forming && forming.change === null ? STEP_OF_STAGE[forming.stage] : null;
   if (backsUpSplit({ router, node, newCluster })) return "backup";
   if (setupOf(node.view)?.guided !== true) return null;
   if (route.name === "setup") return pageOf(route.step);

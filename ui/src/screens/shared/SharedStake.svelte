@@ -116,7 +116,7 @@
   <!-- Until the transaction is in a block, the node's headline would still ask for someone to send it. -->
   <Head answers title={t("shared.page")} sentence={t("shared.wait.headline")} />
 {:else}
-  <Head answers title={t("shared.page")} sentence={shared.headline ?? shared.summary} more={shared.detail ?? null} />
+  <Head answers title={t("shared.page")} sentence={shared.headline} more={shared.detail ?? null} />
 {/if}
 {#if isFunding(shared) && obstacle === null}
   <Steps

@@ -12,8 +12,6 @@ import type {
   SharedStep,
 } from "$api";
 
-import { WEI_IN_GWEI } from "./words";
-
 /** The smallest overpayment whose refund is suggested as a next step: 0.001 ETH. */
 const MIN_SUGGESTED_REFUND_WEI = 10n ** 15n;
 
@@ -90,11 +88,8 @@ function overpaymentRefund(shared: SharedStakeView): NextAction | null {
   return { kind, choice: choiceOf(kind) };
 }
 
-function needsRefund({ overpaid_wei: overpaid, paid_wei: paid, part }: SharedMember): boolean {
-  if (overpaid !== undefined) return BigInt(overpaid) >= MIN_SUGGESTED_REFUND_WEI;
-
-  // An older node doesn't report overpayments, but refuses the deposit until they are refunded.
-  return BigInt(paid ?? 0) > BigInt(part) * WEI_IN_GWEI;
+function needsRefund({ overpaid_wei: overpaid }: SharedMember): boolean {
+  return overpaid !== undefined && BigInt(overpaid) >= MIN_SUGGESTED_REFUND_WEI;
 }
 
 /** The rarely needed actions, each with its refusal. Refused ones are hidden if they don't apply at this stage. */

@@ -12,7 +12,6 @@ import type {
 import { Failure } from "../../backend/backend";
 import { asUiError } from "../../backend/errors";
 import type { App } from "../../model/app.svelte";
-import { overriding } from "../deposit/deposit";
 import { notAsConfirmed } from "../stake/sheet";
 
 /** An action, and the node's description of it for the user to confirm. */
@@ -142,7 +141,7 @@ export class SharedOrder {
       action,
       seen,
       confirmations,
-      ...overriding([...this.overrides]),
+      overrides: [...this.overrides],
     });
   }
 

@@ -4,7 +4,7 @@
   import { t } from "../../lib/messages";
   import Figure from "../stake/Figure.svelte";
 
-  /** The yearly SSV fees next to the expected rewards. Older nodes only send this as a `sentence`. */
+  /** The yearly SSV fees next to the expected rewards. Without these figures, it shows the node's `sentence`. */
   let { yearly, sentence }: { yearly: YearlyPrice | undefined; sentence: string | null | undefined } = $props();
 </script>
 

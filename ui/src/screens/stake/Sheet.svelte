@@ -16,7 +16,7 @@
 
   /**
    * The confirmation that the user reads before a transaction goes to their wallet: its amount, sender, recipient and
-   * warnings. These come from the node's summary (`sheet`). Older nodes only send a list of sentences (`effects`).
+   * warnings. These come from the node's summary (`sheet`). Without one, it lists the node's sentences (`effects`).
    */
   let {
     explanation,

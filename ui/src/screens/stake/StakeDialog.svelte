@@ -14,7 +14,6 @@
   import { useApp } from "../../model/app.svelte";
   import { amountIn, gweiIn, unitOf } from "../../model/currency";
   import { stakeOf } from "../../model/stake";
-  import { overriding } from "../deposit/deposit";
   import { addressIn } from "../forming/plan";
   import { firstFieldFocused, focused } from "./focus";
   import { FRESH_MS, StakeOrder, type OrderRequest, type PaymentWay } from "./order.svelte";
@@ -118,7 +117,7 @@
   });
 
   function showConfirmation(): void {
-    const request: OrderRequest = { kind, validator, amount, target, anyway, ...overriding(overrides) };
+    const request: OrderRequest = { kind, validator, amount, target, anyway, overrides };
     if (isPayment)
       request.proof = needsAddress ? { kind: "pasted", address: addressIn(pastedAddress) ?? "" } : { kind: "sender" };
     if (fileFor !== null) request.file_for = fileFor;

@@ -5,7 +5,7 @@ import { PUBLIC_NETWORKS, type SsvPrepared, type StakeKind, type TransactionShee
 
 import { t } from "../../lib/messages";
 
-/** The node's description of a transaction. Older nodes don't send a `sheet`. */
+/** The node's description of a transaction. A reply may lack the `sheet`. */
 export type Explanation = {
   title: string;
   effects: readonly string[];

@@ -44,7 +44,7 @@
     // Reload the figures every minute.
     void node.minuteMs;
     if (node.stale || clusterIds === "") return;
-    // Older nodes don't have these figures, so errors are ignored.
+    // The list is useful without these figures, so errors are ignored.
     const fetchTrends = (id: string) => backend.call("trends", { cluster: id, validators: true }).catch(() => []);
     let isWanted = true;
     void inBatches(clusterIds.split(","), fetchTrends, () => isWanted).then((replies) => {

@@ -509,7 +509,10 @@ mod tests {
             ("it does not answer", true, false, "Geth isn't responding"),
             ("it has exited, and an earlier process answers", false, true, "Geth isn't responding"),
         ] {
-            let geth = json!({ "name": "Geth", "layer": "execution", "running": running, "alternatives": [] });
+            let geth = json!({
+                "name": "Geth", "layer": "execution", "running": running, "alternatives": [],
+                "added_options": [], "dropped_options": [],
+            });
             let clients: [ClientView; 1] = [serde_json::from_value(geth).unwrap()];
             let sentence = standstill(
                 "Prysm",

@@ -50,8 +50,6 @@ pub(super) struct Driver {
     failure: Option<String>,
     /// What the plan needs to know from the chain.
     pub(super) question: Option<Question>,
-    /// The seats from the previous update, whose QR codes can be reused.
-    shown_seats: Vec<CommitteeSeat>,
     /// The seats from the last update that had a current read of the chain. While the next read is
     /// pending, the seats have no operators, but that read needs the operators' parts for its
     /// review.
@@ -71,7 +69,6 @@ impl Driver {
             ceremony: JoinSet::new(),
             failure: None,
             question: None,
-            shown_seats: Vec::new(),
             read_seats: Vec::new(),
         }
     }
@@ -122,8 +119,7 @@ impl Driver {
         self.reader.home_parts.send_replace(parts);
 
         self.link.report(&plan, &facts, &committee, clients);
-        self.link.complete(&plan, &mut committee, &self.shown_seats);
-        self.shown_seats.clone_from(&committee.seats);
+        self.link.complete(&plan, &mut committee);
         if committee.finished {
             self.question = None;
         }

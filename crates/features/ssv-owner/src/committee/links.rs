@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use hearth_api::committee::{Committee, CommitteeSeat};
 use hearth_api::error::UiError;
 use hearth_api::forming::OwnSeat;
-use hearth_api::qr_code::link_code;
 use hearth_api::seats::SeatKind;
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_ssv::OperatorId;
@@ -128,14 +127,8 @@ impl Link {
         }
     }
 
-    /// Adds the invitation links and any connection problem to `committee`. QR codes are slow to
-    /// generate, so they're reused from the `earlier` seats where the invitation is the same.
-    pub(super) fn complete(
-        &self,
-        plan: &Plan,
-        committee: &mut Committee,
-        earlier: &[CommitteeSeat],
-    ) {
+    /// Adds the invitation links and any connection problem to `committee`.
+    pub(super) fn complete(&self, plan: &Plan, committee: &mut Committee) {
         let problem = match self {
             Self::None => None,
             // The owner closes the link after the registration, so a lost connection is expected.
@@ -146,10 +139,6 @@ impl Link {
                 for seat in committee.seats.iter_mut().filter(|seat| !seat.ready) {
                     let invited = view.seats.iter().find(|invited| invited.number == seat.number);
                     seat.link = invited.and_then(|invited| invited.link.clone());
-                    seat.code = match earlier.iter().find(|earlier| earlier.link == seat.link) {
-                        Some(earlier) => earlier.code.clone(),
-                        None => seat.link.as_deref().and_then(link_code),
-                    };
                 }
                 committee.reach = Some(view.reach);
                 view.problem

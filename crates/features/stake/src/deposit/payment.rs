@@ -63,7 +63,7 @@ impl HashFields for PaymentMethod {
 
 impl Payment {
     /// `receiver` says where a deposit file will go, and is `None` for a transaction. `proof` is
-    /// `None` if the command comes from an earlier version of the app or the command line.
+    /// `None` if the request has none.
     ///
     /// Errors: the verdict doesn't allow a payment to this receiver, or the proof fails.
     pub(crate) fn new(

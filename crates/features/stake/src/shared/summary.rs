@@ -34,11 +34,7 @@ impl Summary {
 
     pub(super) fn add_to(self, view: SharedStakeView) -> SharedStakeView {
         let Self { headline, detail, stake_returned } = self;
-        let summary = match &detail {
-            Some(detail) => format!("{headline} {detail}"),
-            None => headline.clone(),
-        };
-        SharedStakeView { summary, headline: Some(headline), detail, stake_returned, ..view }
+        SharedStakeView { headline, detail, stake_returned, ..view }
     }
 }
 

@@ -100,7 +100,7 @@ impl Choice {
 }
 
 /// Has the owner confirm the removal, and looks for the keys before and after that. `folder` is where
-/// the keystores were opened, which older nodes don't report.
+/// the keystores were opened.
 pub(crate) fn confirms_removal(folder: Option<&Path>, validators: &[ValidatorPubkey]) -> bool {
     let home = std::env::home_dir();
     let look = || match folder {

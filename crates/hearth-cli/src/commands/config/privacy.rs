@@ -114,16 +114,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let cluster = arguments.which.resolve_cluster(&mut node).await?;
         let reply = match arguments.request(cluster) {
             None => node.disclosure(DisclosureRequest { cluster }).await?,
-            Some(mut request) => {
-                // An older node rejects facts that it doesn't know, and `--stop all` names them all.
-                let known = node.disclosure(DisclosureRequest { cluster }).await?.lines;
-                request.changes.retain(|change| {
-                    change.told
-                        || known.is_empty()
-                        || known.iter().any(|line| line.fact == change.fact)
-                });
-                node.disclose(request).await?
-            }
+            Some(request) => node.disclose(request).await?,
         };
         if arguments.node.json {
             print_json(&reply);

@@ -88,7 +88,7 @@ fn joined(lines: &[String]) -> String {
 pub(crate) fn status_line(shared: &SharedStakeView) -> String {
     let state = match shared.own() {
         _ if shared.shortfall.as_ref().is_some_and(|it| it.alert.is_some()) => {
-            plain(&shared.summary)
+            plain(&shared.summary())
         }
         Some(own) if shared.obstacle.is_none() && shared.step >= SharedStep::Staking => {
             format!(
@@ -99,7 +99,7 @@ pub(crate) fn status_line(shared: &SharedStakeView) -> String {
             )
         }
         Some(own) if shared.obstacle.is_none() => paid(own),
-        _ => plain(&shared.summary),
+        _ => plain(&shared.summary()),
     };
     format!("  Your share of the stake: {state}   (hearth safe)")
 }
@@ -175,7 +175,7 @@ fn member_lines(
 
 /// The summary, any warnings, the open proposals, and the command for the next step.
 pub(super) fn progress(shared: &SharedStakeView, command: CommandCompleter<'_>) -> String {
-    let mut lines = vec![shared.summary.clone()];
+    let mut lines = vec![shared.summary()];
     if let Some(shortfall) = &shared.shortfall {
         lines.push(format!("Warning: {}", shortfall.reason));
         if shortfall.alert.is_some() {

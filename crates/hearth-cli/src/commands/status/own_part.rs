@@ -139,6 +139,7 @@ pub(crate) fn report(OwnMonth { month, votes }: &OwnMonth, markdown: bool) -> St
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::feature::Feature;
     use hearth_testkit::cluster_view;
 
     use super::*;
@@ -146,9 +147,8 @@ mod tests {
     #[test]
     fn status_of_200_committees_is_short_and_begins_with_the_failing_one() {
         let committee = ClusterView {
-            is_committee: true,
             for_customers: true,
-            features: None,
+            features: vec![Feature::OperatorKey, Feature::SigningHistory],
             validators: 15,
             ..cluster_view()
         };

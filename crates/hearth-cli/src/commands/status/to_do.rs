@@ -247,11 +247,8 @@ mod tests {
         );
 
         let task = |text: &str, kind: &str| json!({"rank": "warning", "text": text, "subject": {"kind": kind}});
-        let tasks = [
-            task("First.", "of_a_later_version"),
-            task("Syncing.", "clients"),
-            task("Back up.", "backup"),
-        ];
+        let tasks =
+            [task("First.", "pause"), task("Syncing.", "clients"), task("Back up.", "backup")];
         let step = json!({"kind": "words", "state": "waiting", "title": "Words", "text": "Waiting for Maya.",
             "waiting_for": ["Maya"], "can_skip": false, "command": "hearth cluster join"});
         view.node.tasks = from_value(json!(tasks)).unwrap();

@@ -3,7 +3,6 @@
 use std::fmt;
 
 use hearth_api::error::{InputField, UiError};
-use hearth_api::forming::EARLIER_HISTORY_MARK;
 use hearth_cluster::KeysError;
 use hearth_lobby::MAX_SPLIT;
 use hearth_runtime::sentence;
@@ -16,9 +15,6 @@ impl From<Refusal> for UiError {
         let is_history =
             matches!(refusal, Refusal::UnusableHistory { .. } | Refusal::NotInHistory { .. });
         let details = match &refusal {
-            // Older apps recognize an error in the signing history by this text, instead of by
-            // `field`.
-            _ if is_history => Some(EARLIER_HISTORY_MARK.to_owned()),
             Refusal::TooManyAddresses { different, most } => {
                 Some(text!("definition.tooManyAddresses", different, most))
             }

@@ -63,7 +63,7 @@ impl FormingCommands for FormingHandler {
         // All keys in a split need the same withdrawal address, and the `first` validator decides
         // which. If the keystores are being reopened after a restart, the existing plan names that
         // validator.
-        let lobby = self.forming.order(LobbyOrder::Show(None)).await?.forming;
+        let lobby = self.forming.order(LobbyOrder::Show).await?.forming;
         let planned_first = match lobby {
             Some(lobby) if lobby.needs_keystores => lobby.plan.split.first().copied(),
             _ => None,
@@ -93,8 +93,8 @@ impl FormingCommands for FormingHandler {
         run_blocking(search).await
     }
 
-    async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(LobbyOrder::Show(request.code_of)).await
+    async fn forming(&self, _: FormingRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(LobbyOrder::Show).await
     }
 
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
@@ -118,7 +118,7 @@ impl FormingCommands for FormingHandler {
 
     /// Sets how the other operators can reach this node.
     async fn set_reach(&self, request: SetReachRequest) -> Result<FormingReply, UiError> {
-        let reply = self.forming.order(LobbyOrder::Show(None)).await?;
+        let reply = self.forming.order(LobbyOrder::Show).await?;
         let has_lobby = reply.forming.as_ref().is_some_and(|forming| forming.formed.is_none());
         // Without an open lobby, the request may be meant for an SSV committee that is forming.
         if !has_lobby {

@@ -410,7 +410,7 @@ async fn heartbeat_calls_only_while_the_node_signs() {
         "health": {"flame": "ash", "sentence": "", "here": 0, "spare": 0}});
     let mut signs = NodeView {
         at_ms: 9,
-        clusters: vec![serde_json::from_value(cluster).unwrap()],
+        clusters: vec![hearth_testkit::cluster_with(&cluster)],
         ..NodeView::default()
     };
     signs.node.state = hearth_api::view::NodeState::Running;

@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn operator_of_a_committee_stays_unknown_without_a_message() {
-        let mut cluster = ClusterView { features: Some(vec![Feature::OperatorKey]), ..cluster() };
+        let mut cluster = ClusterView { features: vec![Feature::OperatorKey], ..cluster() };
         mark_silent_peers(&mut cluster, START, at(100 * SILENCE_MS));
         assert_eq!(states(&cluster), [None; 3]);
     }

@@ -11,20 +11,18 @@ use super::files::SettingsFile;
 use crate::keys::KeyPath;
 use crate::{display, file};
 
-/// Converts edits to the request that the app would send, which earlier versions of the node accept
-/// too. Returns `None` if an edit unsets a key, or has a key that isn't listed here.
-pub fn as_settings_request(edits: &[ConfigEdit]) -> Option<ChangeSettingsRequest> {
+/// Converts an edit to the request that the app would send. Returns `None` if it unsets a key, or
+/// has a key that isn't listed here.
+fn as_settings_request(edit: &ConfigEdit) -> Option<ChangeSettingsRequest> {
+    let typed = edit.value.as_ref()?.reveal();
     let mut request = ChangeSettingsRequest::default();
-    for edit in edits {
-        let typed = edit.value.as_ref()?.reveal();
-        match edit.key.as_str() {
-            "nickname" => request.nickname = Some(typed.to_owned()),
-            "beacon-nodes" => request.beacon_nodes = Some(list_items(typed)),
-            "execution-client" => request.execution_client = Some(list_items(typed).join(" ")),
-            "listen" => request.listen = Some(list_items(typed)),
-            "time-servers" => request.time_servers = Some(list_items(typed)),
-            _ => return None,
-        }
+    match edit.key.as_str() {
+        "nickname" => request.nickname = Some(typed.to_owned()),
+        "beacon-nodes" => request.beacon_nodes = Some(list_items(typed)),
+        "execution-client" => request.execution_client = Some(list_items(typed).join(" ")),
+        "listen" => request.listen = Some(list_items(typed)),
+        "time-servers" => request.time_servers = Some(list_items(typed)),
+        _ => return None,
     }
     Some(request)
 }
@@ -37,7 +35,7 @@ pub(super) fn check(
     after: &SettingsFile,
 ) -> Result<(), UiError> {
     // Both `changed_text` calls are dry runs: only their errors matter.
-    if let Some(request) = as_settings_request(std::slice::from_ref(edit)) {
+    if let Some(request) = as_settings_request(edit) {
         return file::changed_text("", &before.settings, &request).map(drop);
     }
 

@@ -56,7 +56,7 @@ pub(super) fn activation<'a>(
         DepositStep::Rest { validators, .. } => (validators, text!("task.depositRest")),
     };
     if let Some(shared) = &cluster.shared {
-        return (Activation::Shared(shared), shared.summary.clone());
+        return (Activation::Shared(shared), shared.summary());
     }
 
     // A deposit is due. Check whether any operator has announced that they are making it.

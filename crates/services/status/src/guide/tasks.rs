@@ -432,7 +432,7 @@ fn key_share_tasks(cluster: &ClusterView, inputs: &GuideInputs) -> Vec<OwnerTask
 fn shared_stake_task(cluster: &ClusterView) -> Option<OwnerTask> {
     let shared = cluster.shared.as_deref()?;
     let turn = MemberTurn::from_shared_stake(shared)?;
-    Some(cluster_task(cluster, turn.rank(), Subject::SharedStake, shared.summary.clone()))
+    Some(cluster_task(cluster, turn.rank(), Subject::SharedStake, shared.summary()))
 }
 
 /// The task for a cluster whose validators aren't active yet.

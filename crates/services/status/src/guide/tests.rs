@@ -47,7 +47,7 @@ fn guided(facts: &Value) -> NodeView {
     };
     let validators: Vec<ValidatorDetail> = from_value(facts["validators"].clone()).unwrap();
     let after_reboot = from_value(facts["after_reboot"].clone()).unwrap();
-    let mut view = from_value(facts["view"].clone()).unwrap();
+    let mut view = hearth_testkit::view_with(&facts["view"]);
     guide(
         &mut view,
         &GuideInputs {

@@ -178,7 +178,7 @@ fn exit_of_a_customer_is_no_theft() {
     {
         let mut owner = Owner::with_validators(1);
         let cluster = &mut owner.view.clusters[0];
-        cluster.features = Some(features);
+        cluster.features = features;
         cluster.leaving =
             Some(ExitingValidators { validators: 1, unsigned: 1, ..ExitingValidators::default() });
         owner.pass_slot(0, false);

@@ -221,7 +221,7 @@ fn committee_is_only_told_about_an_empty_list_and_only_for_its_own_validators() 
     let committee = |lacks_builders, for_customers| {
         let mut owner = owner_with_builder(&[1], &[2, 3, 4]);
         let cluster = &mut owner.view.clusters[0];
-        cluster.features = Some(vec![Feature::OperatorKey, Feature::BuilderUrls]);
+        cluster.features = vec![Feature::OperatorKey, Feature::BuilderUrls];
         cluster.gloas.lacks_builders = lacks_builders;
         cluster.for_customers = for_customers;
         owner

@@ -65,7 +65,7 @@ fn cause(Owner { engine, view, .. }: &mut Owner, kind: AlertKind) {
     match kind {
         AlertKind::NotSigning { needed: 0, reason, .. } => {
             view.node.ssv_operator =
-                parsed!(json!({ "part": { "kind": "fails", "reason": reason } }));
+                super::ssv_operator(&json!({ "part": { "kind": "fails", "reason": reason } }));
         }
         AlertKind::NotSigning { missing, reason, .. } => {
             cluster.refuses = reason;

@@ -18,8 +18,9 @@ pub(super) fn health(facts: &Value) -> Health {
     if let Some(operator) = facts.get("operator") {
         let part = json!({ "kind": operator["part"], "reason": "$obstacle" });
         let problem = placeholder(operator, "problem");
-        view.node.ssv_operator =
-            parsed!(json!({ "part": part, "problem": problem, "sentence": "$sentence" }));
+        view.node.ssv_operator = super::ssv_operator(
+            &json!({ "part": part, "problem": problem, "sentence": "$sentence" }),
+        );
     }
     judge(view).into_view().health
 }

@@ -11,8 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_api::clients::ClientsView;
 use hearth_api::diversity::{Dependency, DependencySource, KnownDependency};
 use hearth_api::setup::{SetupStep, SetupStepKind, SetupStepState};
+use hearth_api::ssv_operator::SsvOperatorView;
 use hearth_api::view::{NodeView, OperatorStatus};
 use hearth_status::{GuideInputs, Miss, OwnerFacts, check, diversity_of_seats, judge, setup_step};
+use hearth_testkit::with_fields;
 use serde_json::{Value, json};
 
 use crate::Owner;
@@ -128,6 +130,10 @@ fn step(facts: &Value) -> SetupStep {
         validators: BTreeMap::new(),
     });
     judged.into_view().node.setup.unwrap().step(kind).unwrap().clone()
+}
+
+fn ssv_operator(given: &Value) -> Option<SsvOperatorView> {
+    parsed!(with_fields(json!(SsvOperatorView::default()), given))
 }
 
 fn clients(stage: &Value) -> ClientsView {

@@ -7,7 +7,6 @@
   import Folds from "../../../components/Folds.svelte";
   import { when } from "../../../lib/format";
   import { t } from "../../../lib/messages";
-  import { absencesOf } from "../../../model/absences";
   import { useApp } from "../../../model/app.svelte";
   import { Query } from "../../../model/query.svelte";
   import LiveDrill from "./LiveDrill.svelte";
@@ -37,7 +36,7 @@
 
   const beacons = $derived(node.view?.beacons.length ?? 0);
   const me = $derived(cluster.seats.find((seat) => seat.me)?.number ?? 0);
-  const currentDrills = $derived(absencesOf(cluster).drills);
+  const currentDrills = $derived(cluster.absences.drills);
   const obstacles = $derived(statusQuery.latest?.obstacles ?? []);
   const unasked = $derived(statusQuery.latest?.unasked ?? []);
   const results = $derived(statusQuery.latest?.results ?? []);

@@ -122,7 +122,6 @@ fn empty(plan: &Plan) -> Vec<CommitteeSeat> {
         state: String::new(),
         ready: false,
         link: None,
-        code: None,
         words: Vec::new(),
     };
     (1..=u8::MAX).zip(&plan.terms.seats).map(seat).collect()

@@ -22,10 +22,7 @@ async fn exchange_payment_is_claimed_and_the_signers_of_the_deposit_confirm_it()
     for (node, amount_wei) in
         all.nodes.iter_mut().rev().zip([arrived, Wei::ZERO, Wei::ZERO, Wei::ZERO])
     {
-        assert_eq!(
-            node.view().await.headline,
-            Some(text!("shared.summary.claim", amount = "7.998 ETH"))
-        );
+        assert_eq!(node.view().await.headline, text!("shared.summary.claim", amount = "7.998 ETH"));
         let too_high = node.change(SharedChange::Claim { amount_wei: Wei::from_eth(8) }).await;
         assert_eq!(too_high, Err(text!("shared.node.claimTooHigh", amount = "7.998 ETH")));
         node.change(SharedChange::Claim { amount_wei }).await.unwrap();
@@ -34,7 +31,7 @@ async fn exchange_payment_is_claimed_and_the_signers_of_the_deposit_confirm_it()
         let rest = Wei::from_eth(8).saturating_sub(amount_wei);
         assert_eq!(
             node.view().await.headline,
-            Some(text!("shared.summary.payRest", amount = rest.format_eth()))
+            text!("shared.summary.payRest", amount = rest.format_eth())
         );
         let paid = node.act(Pay).await;
         assert_eq!((paid.asks, paid.transaction.unwrap().value_wei), (None, rest));
@@ -80,7 +77,7 @@ async fn members_wait_for_the_one_who_has_not_paid_and_are_asked_about_money_tha
     let node = &all.nodes[0];
     let view = node.view().await;
     let names = crate::deposit::abbreviate_address(&view.members[3].wallet);
-    assert_eq!(view.headline, Some(text!("shared.summary.payments", names)));
+    assert_eq!(view.headline, text!("shared.summary.payments", names));
     assert!(!view.allows(SharedKind::Deposit));
 
     let proposal =
@@ -111,7 +108,7 @@ async fn nobody_is_told_to_pay_after_everyone_was_refunded() {
     .await;
     for node in &all.nodes {
         let view = node.view().await;
-        assert_eq!((view.headline, view.shortfall), (Some(text!("shared.summary.refunded")), None));
+        assert_eq!((view.headline, view.shortfall), (text!("shared.summary.refunded"), None));
     }
 }
 
@@ -138,7 +135,7 @@ async fn theft_stays_in_the_headline_and_is_critical_until_it_is_acknowledged() 
             assert!(shortfall.missing_wei.get().abs_diff(due.get()) <= 1, "{shortfall:?}");
             assert_eq!((shortfall.alert, shortfall.unverified_wei), (alert, Wei::ZERO));
             if is_readable || alert.is_some() {
-                assert_eq!(view.headline, Some(text!("shared.summary.missing")));
+                assert_eq!(view.headline, text!("shared.summary.missing"));
             }
         }
         victim.change(SharedChange::Acknowledge).await.unwrap();
@@ -157,7 +154,7 @@ async fn unreadable_theft_is_unverified_and_never_called_a_payout() {
         let shortfall = view.shortfall.unwrap();
         assert!(shortfall.unverified_wei > Wei::from_eth(31), "{shortfall:?}");
         assert_eq!((shortfall.alert, shortfall.missing_wei), (Some(Severity::Warning), Wei::ZERO));
-        assert_eq!(view.headline, Some(text!("shared.summary.unverified")));
+        assert_eq!(view.headline, text!("shared.summary.unverified"));
 
         let acknowledged = node.change(SharedChange::Acknowledge).await.unwrap();
         assert_eq!(
@@ -189,7 +186,7 @@ async fn summary_names_an_overpayment_until_it_is_refunded() {
     all.finalize();
     assert_eq!(
         all.nodes[0].view().await.headline,
-        Some(text!("shared.summary.overpaid", amount = "2 ETH"))
+        text!("shared.summary.overpaid", amount = "2 ETH")
     );
 
     all.execute(SharedIntent::Refund {
@@ -198,7 +195,7 @@ async fn summary_names_an_overpayment_until_it_is_refunded() {
         reserved: Vec::new(),
     })
     .await;
-    assert_eq!(all.nodes[0].view().await.headline, Some(text!("shared.summary.staking")));
+    assert_eq!(all.nodes[0].view().await.headline, text!("shared.summary.staking"));
 }
 
 fn steal_everything(all: &Members) -> ContractCall {

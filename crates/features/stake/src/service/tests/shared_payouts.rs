@@ -25,9 +25,9 @@ async fn dead_spare_beacon_node_hides_neither_the_returned_stake_nor_its_payout(
     let beacons = connect(&[all.server.url(), dead]).await;
     restart_with(&mut all, Some(&beacons));
 
-    assert_eq!(all.nodes[3].view().await.headline, Some(text!("shared.summary.lastPayout")));
+    assert_eq!(all.nodes[3].view().await.headline, text!("shared.summary.lastPayout"));
     assert_plain_payout(&all).await;
-    assert_eq!(all.nodes[3].view().await.headline, Some(text!("shared.summary.done")));
+    assert_eq!(all.nodes[3].view().await.headline, text!("shared.summary.done"));
 }
 
 #[tokio::test]
@@ -35,7 +35,7 @@ async fn payout_needs_no_beacon_node_after_a_restart() {
     let mut all = Members::exited().await;
     restart_with(&mut all, None);
 
-    assert_eq!(all.nodes[3].view().await.headline, Some(text!("shared.summary.lastPayout")));
+    assert_eq!(all.nodes[3].view().await.headline, text!("shared.summary.lastPayout"));
     assert_plain_payout(&all).await;
     assert_eq!(all.nodes[3].view().await.shortfall, None);
 }

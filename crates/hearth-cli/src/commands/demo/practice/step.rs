@@ -151,7 +151,7 @@ fn awaits_payout(cluster: &ClusterView) -> bool {
 /// Returns the seat of a lost operator that the user can replace. Committees are skipped, because
 /// the practice wallet can't sign for a change of their operators.
 fn lost_seat(cluster: &ClusterView, state: &RehearsalState) -> Option<u8> {
-    if cluster.is_committee {
+    if cluster.has(Feature::OperatorKey) {
         return None;
     }
 
@@ -164,8 +164,8 @@ fn lost_seat(cluster: &ClusterView, state: &RehearsalState) -> Option<u8> {
     cluster.seats.iter().find(|seat| !seat.me && is_lost(seat.called())).map(|seat| seat.number)
 }
 
-const fn run_kind(cluster: &ClusterView) -> RunKind {
-    if cluster.is_committee {
+fn run_kind(cluster: &ClusterView) -> RunKind {
+    if cluster.has(Feature::OperatorKey) {
         RunKind::Professionals
     } else if cluster.shared.is_some() {
         RunKind::SharedStake

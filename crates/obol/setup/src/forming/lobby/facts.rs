@@ -205,9 +205,9 @@ impl Lobby {
         if is_taken { None } else { Some(charon_message::invitation(&self.announced_plan())) }
     }
 
-    /// Builds the app's view of the lobby. Only `qr_code_seat` gets a QR code of its invitation.
-    pub(in super::super) fn show(&self, qr_code_seat: Option<u8>) -> Forming {
-        show::forming(self, qr_code_seat)
+    /// Builds the app's view of the lobby.
+    pub(in super::super) fn show(&self) -> Forming {
+        show::forming(self)
     }
 
     /// Round-trip time to the operator of a seat, while this node is connected with theirs.

@@ -158,7 +158,7 @@ async fn plan_and_wallet_are_stored_from_the_start_and_survive_a_restart() {
     let charon = sam.order(LobbyOrder::AssignSeat(AssignSeatRequest::default())).await.unwrap_err();
     assert!(
         charon.remedy.contains("must run Hearth")
-            && sam.lobby().show(None).seats[2].charon_message.is_none()
+            && sam.lobby().show().seats[2].charon_message.is_none()
     );
 
     let planned = sam.stored().plan;
@@ -169,7 +169,7 @@ async fn plan_and_wallet_are_stored_from_the_start_and_survive_a_restart() {
             node.stored(),
             StoredPlan { plan: planned.clone(), wallet: address(own).parse().ok() }
         );
-        let shown = node.lobby().show(None).plan;
+        let shown = node.lobby().show().plan;
         let PlannedStake { risk, safe, own_wallet, .. } = shown.shared.unwrap();
         assert_eq!([&shown.withdrawal_address, &shown.fee_recipient], [&safe; 2]);
         assert!(risk.starts_with("Any 3 of these 4 wallets") && own_wallet == Some(address(own)));

@@ -141,6 +141,7 @@ mod tests {
         {
             let geth = serde_json::json!({
                 "name": "Geth", "layer": "execution", "running": true, "peers": peers, "alternatives": [],
+                "added_options": [], "dropped_options": [],
             });
             let clients = vec![serde_json::from_value(geth).unwrap()];
             let clients =

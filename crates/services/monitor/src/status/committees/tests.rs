@@ -343,7 +343,7 @@ impl Node {
             };
             self.facts.clusters.push(ClusterView {
                 id,
-                features: Some(vec![Feature::OperatorKey]),
+                features: vec![Feature::OperatorKey],
                 seats: seats(OperatorState::Here),
                 strip: vec![done; STRIP_DUTIES],
                 validators: 0,

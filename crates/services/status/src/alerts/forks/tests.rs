@@ -229,6 +229,7 @@ fn chain_that_is_about_to_start_has_no_upgrade_to_check() {
     for (genesis_ms, expected) in [(SOON, None), (OLD, Some(Info))] {
         let network = serde_json::json!({
             "name": "devnet", "test": true, "genesis_ms": genesis_ms, "slot_ms": 1, "slots_per_epoch": 1,
+            "coin": hearth_api::earnings::Coin::default(),
         });
         view.network = Some(serde_json::from_value(network).unwrap());
         assert_eq!(severities(NOW, &view)[0], expected);

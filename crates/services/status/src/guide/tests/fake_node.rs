@@ -217,7 +217,8 @@ fn lobby(facts: &Value) -> Value {
     lobby["plan"]["name"] = json!(if facts["unnamed"] == true { "" } else { "$plan" });
     if let Some(role) = facts.get("change") {
         lobby["change"] = json!({
-            "cluster": ClusterId::new([2; 32]), "leaving": [], "is_newcomer": role == "newcomer", "shares_to_destroy": 0,
+            "cluster": ClusterId::new([2; 32]), "leaving": [], "effect": [], "needs_contact": false,
+            "is_newcomer": role == "newcomer", "shares_to_destroy": 0,
         });
     }
     lobby

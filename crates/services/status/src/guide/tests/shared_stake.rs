@@ -4,7 +4,7 @@ use super::*;
 
 /// Tasks and the deposit step of a member.
 fn shown(changes: &[&str], mut shared: Value) -> (Vec<String>, String) {
-    shared["summary"] = json!("State.");
+    shared["headline"] = json!("State.");
     shared["members"] = json!([
         {"own": true, "waiting_wei": shared["balance_wei"]},
         {"position": 1, "name": "Sam"},
