@@ -138,7 +138,12 @@ fn operator_files_are_read_in_every_encoding() {
             let end = clean.trim_end().len() - 1;
             fs::write(work.seat().join(file), format!("{},{}", &clean[..end], &clean[end..]))
                 .unwrap();
-            work.refuses("cluster verify seat", "trailing comma");
+            let reader = if file.contains("keystore") {
+                "charon import seat --data-dir taken"
+            } else {
+                "cluster verify seat"
+            };
+            work.refuses(reader, "trailing comma");
         }
     }
 }
