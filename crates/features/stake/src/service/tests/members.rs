@@ -240,7 +240,9 @@ fn details(cluster: &SharedCluster) -> ClusterReply {
     let safe = cluster.plan.safe();
     let details = json!({
         "cluster": cluster.id, "name": "", "created": "", "lock_version": "", "needed": 3, "words": "", "operators": [],
-        "validators": [{"pubkey": cluster.validator, "stage": "unknown", "fee_recipient": safe, "withdrawal_address": safe}],
+        "cluster_words": [],
+        "validators": [{"pubkey": cluster.validator, "stage": "unknown", "fee_recipient": safe, "withdrawal_address": safe,
+            "paid_out": false}],
     });
     serde_json::from_value(details).unwrap()
 }
