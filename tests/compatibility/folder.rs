@@ -149,6 +149,19 @@ fn renewed_history(folder: &Path) -> (Vec<Value>, [u64; 3]) {
     (duties, numbers.map(|query| u64::try_from(number(query)).unwrap()))
 }
 
+/// Moves the committee's invitations to a free port. All records have the same one, and their tests
+/// run at the same time.
+fn move_committee_port(folder: &Path) {
+    let path = folder.join("committee-invitations.cbor");
+    let Ok(mut bytes) = fs::read(&path) else { return };
+    let [old, new] = ["0.0.0.0:3611".to_owned(), format!("127.0.0.1:{}", free_ports(1)[0])]
+        .map(|address| minicbor::to_vec(address).unwrap());
+
+    let start = bytes.windows(old.len()).position(|window| window == old).unwrap();
+    bytes.splice(start..start + old.len(), new);
+    fs::write(path, bytes).unwrap();
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_runs_on_the_recorded_folder_with_its_whole_history() {
     let work = WorkingFolder::new();
@@ -159,6 +172,7 @@ async fn a_node_runs_on_the_recorded_folder_with_its_whole_history() {
     // No test asks the router of its network for anything.
     let settings = fs::read_to_string(folder.join("settings.toml")).unwrap();
     fs::write(folder.join("settings.toml"), format!("map-ports = false\n{settings}")).unwrap();
+    move_committee_port(&folder);
     let chain = chain(&folder, last + 3);
     let beacon = Server::start(chain).await.unwrap();
     let mut command = work.command();
