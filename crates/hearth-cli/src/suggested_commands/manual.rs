@@ -8,10 +8,13 @@ use regex::Regex;
 use super::{Suggestion, TREE, assert_all_are_visible, files, in_line, read, root};
 
 /// Options that the manual shows for Charon, Ethereum clients and package managers.
-const OPTIONS_OF_OTHER_PROGRAMS: [&str; 6] = [
+const OPTIONS_OF_OTHER_PROGRAMS: [&str; 9] = [
+    "beacon",
     "distributed",
     "exit-epoch",
+    "http",
     "http-host",
+    "rest",
     "rest-api-enabled",
     "setopt",
     "suggested-fee-recipient",
@@ -43,16 +46,17 @@ fn everything_that_the_manual_shows_exists() {
     }
 
     let page = read(&root().join("docs/internals/metrics.md"));
-    let source = concatenate(&files("crates/services/monitor/src/metrics", "rs"));
+    let metrics = concatenate(&files("crates/services/monitor/src/metrics", "rs"));
     assert_all_exist("metric", &matches(r"`((?:hearth|core)_\w+)", &page), |name| {
         // The library adds this suffix to every counter.
-        source.contains(&format!("\"{}\"", name.trim_end_matches("_total")))
+        metrics.contains(&format!("\"{}\"", name.trim_end_matches("_total")))
     });
 
     let mut sources = files("crates/hearth-cli/src", "rs");
     sources.push(root().join("crates/services/api/bindings/api.ts"));
+    sources.push(root().join("crates/services/api/src/duty.rs"));
     sources.push(root().join("crates/services/status/src/verdict.rs"));
-    let source = concatenate(&sources);
+    let source = concatenate(&sources) + &metrics;
     assert_all_exist("JSON name", &json_names(&concatenate(&pages)), |name| {
         // It's a string in Rust or TypeScript, or a field in TypeScript.
         Regex::new(&format!(r#""{name}"|\b{name}\??: "#)).unwrap().is_match(&source)
@@ -71,7 +75,7 @@ fn commands_in(page: &Path) -> Vec<Suggestion> {
     text.lines().flat_map(|line| in_line(&source, line, true)).collect()
 }
 
-/// The fields in the paragraphs about `--json`, and the values in the tables for scripts.
+/// The fields in the paragraphs about `--json`, and the values in the tables of verdicts and codes.
 fn json_names(text: &str) -> Vec<String> {
     let paragraphs = text.split("\n\n").filter(|paragraph| paragraph.contains("--json"));
     let paths = paragraphs.flat_map(|paragraph| matches(r"`([a-z_]+(?:\.[a-z_]+)*)`", paragraph));
