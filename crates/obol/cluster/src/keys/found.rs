@@ -49,7 +49,8 @@ impl KeyFile {
     /// isn't. A disabled keystore can't be skipped in numbered order, because that would shift the
     /// addresses.
     pub(super) fn reason_to_skip(&self, order: KeyOrder) -> Option<&'static str> {
-        if self.file.is_copy {
+        // A file that states a key of its own is no copy, whatever its name.
+        if self.file.is_copy && self.stated.is_none() {
             return Some("looks like a copy of another keystore");
         }
         (self.is_disabled && order == KeyOrder::Any)

@@ -152,6 +152,17 @@ fn keystore_names_are_flexible_and_copies_are_skipped() {
     }
 }
 
+#[test]
+fn keystore_of_another_validator_is_never_skipped_as_a_copy() {
+    let home = tempfile::tempdir().unwrap();
+    for (name, password) in [("keystore.json", "one"), ("keystore batch2.json", "two")] {
+        put(home.path(), name, &SecretKey::generate(&mut rand::rng()), &Password::new(password));
+    }
+    fs::write(home.path().join("password.txt"), "one").unwrap();
+    let refused = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).unwrap_err();
+    assert!(refused.to_string().contains("keystore batch2.json"), "{refused}");
+}
+
 fn moved(folder: &Path, name: &str) {
     fs::rename(folder.join("keystore-1.json"), folder.join(name)).unwrap();
 }
