@@ -45,12 +45,11 @@ pub fn find(folder: &Path) -> Option<DamagedFile> {
 fn is_damaged(path: &Path) -> bool {
     let Ok(content) = std::fs::read(path) else { return false };
 
-    // The file may be valid text in another encoding, such as UTF-16.
-    let decoded = decode(&content);
-    let text = match &decoded {
-        Ok(text) => text.as_bytes().trim_ascii(),
-        Err(_) => content.trim_ascii(),
-    };
+    // A whole file in another encoding isn't damaged, even if Hearth can't decode it.
+    let mut bytes =
+        decode(&content).map_or_else(|_| content.clone(), |text| text.as_bytes().to_vec());
+    bytes.retain(|byte| *byte != 0);
+    let text = bytes.trim_ascii();
 
     let name = path.file_name().unwrap_or_default();
     let is_json = name == LOCK
@@ -62,8 +61,7 @@ fn is_damaged(path: &Path) -> bool {
         is_json && !text.ends_with(b"}")
     };
 
-    let is_empty_or_zeroed = text.iter().all(|byte| *byte == 0);
-    is_empty_or_zeroed || is_truncated
+    text.is_empty() || is_truncated
 }
 
 #[cfg(test)]
@@ -119,6 +117,8 @@ mod tests {
         std::fs::write(folder.cluster_lock_path(), utf16("\u{feff}{\"name\": \"friends\"}\r\n"))
             .unwrap();
         let key = "{\"version\": 4}";
+        // Without a byte order mark, the file fails to open, and that error names the cause.
+        std::fs::write(folder.validator_keys().join("keystore-1.json"), utf16(key)).unwrap();
         for (name, content) in [
             ("keystore-0.json", key),
             ("keystore-0.sync-conflict-20261001-101500-ABCDEFG.json", ""),

@@ -41,7 +41,14 @@ pub enum ProofsError {
     /// The content is not text.
     #[error(transparent)]
     NotText(#[from] NotText),
-    /// The content isn't JSON with the expected structure.
+    /// The content isn't valid JSON from this position on.
+    Syntax {
+        /// The line, from 1.
+        line: usize,
+        /// The column, from 1.
+        column: usize,
+    },
+    /// The JSON doesn't have the expected structure.
     Json,
     /// The number of proofs differs from the number of operators.
     Count {
@@ -63,6 +70,9 @@ impl Explain for ProofsError {
                 Explanation::without_remedy(format!("it has more than {MAX_PROOFS_BYTES} bytes"))
             }
             Self::NotText(error) => Explanation::from_parts(error.cause_and_remedy()),
+            Self::Syntax { line, column } => Explanation::without_remedy(format!(
+                "it isn't valid JSON (line {line}, column {column})"
+            )),
             Self::Json => {
                 Explanation::without_remedy("it isn't a proofs file, or part of it is damaged")
             }
@@ -121,7 +131,13 @@ impl Proofs {
         }
 
         let json = decode(content)?;
-        let file: JsonFile = serde_json::from_str(&json).map_err(|_| ProofsError::Json)?;
+        let file: JsonFile = serde_json::from_str(&json).map_err(|error| {
+            if error.is_data() {
+                ProofsError::Json
+            } else {
+                ProofsError::Syntax { line: error.line(), column: error.column() }
+            }
+        })?;
         let validators = match file {
             JsonFile::One(proofs) => vec![proofs],
             JsonFile::Several(validators) => validators,

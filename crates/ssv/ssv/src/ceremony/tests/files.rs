@@ -69,6 +69,11 @@ fn published_deposits_are_written_alike_and_broken_ones_are_refused() {
 }
 
 #[test]
+fn trailing_comma_in_proofs_is_reported_with_its_position() {
+    assert_eq!(Proofs::parse(b"[\n[],\n]"), Err(ProofsError::Syntax { line: 3, column: 1 }));
+}
+
+#[test]
 fn published_lists_of_proofs_are_read() {
     let Some(valid) = vector("ssv/dkg/wire/proofs-valid.json") else { return };
     let Some(invalid) = vector("ssv/dkg/wire/proofs-invalid.json") else { return };
