@@ -12,7 +12,7 @@
 
   let { older }: { older: "app" | "node" } = $props();
   const app = useApp();
-  const { node, nodes, server } = app;
+  const { node, nodes, place, server } = app;
   const shell = app.backend.app;
   const details = $derived(node.lost?.details ?? null);
   /** The node on this computer, if a server is shown. Its updates include the app. */
@@ -63,5 +63,8 @@
       <p><code>hearth validator exit</code><br /><code>hearth backup create FILE</code></p>
     </div>
   </Card>
+  {#if place.isFirstConnection}
+    <div class="buttons"><Button kind="quiet" onclick={() => void place.backOut()}>{t("setup.back")}</Button></div>
+  {/if}
   {#if details !== null}<RawDetails text={details} />{/if}
 </div>

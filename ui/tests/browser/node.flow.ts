@@ -68,6 +68,20 @@ describe("the owner of a node", () => {
       await page.getByText("All is well.").first().waitFor();
     }));
 
+  test("follows the update of an older node while it waits for its turn", () =>
+    within({ scenario: "older-node" }, async (window) => {
+      const { page } = window;
+      await page.click("button:has-text('Check for updates')");
+      await page.getByText("Checking for updates…").waitFor();
+      await window.advance(5_000);
+      await page.click("button:has-text('Update at a good time')");
+      await page.getByRole("button", { name: "Not now" }).waitFor();
+
+      const before = await window.asked("update");
+      await window.advance(60_000);
+      await expect.poll(() => window.asked("update")).toBeGreaterThan(before);
+    }));
+
   test("starts a node that they stopped", () =>
     within({ scenario: "exported" }, async (window) => {
       const { page } = window;

@@ -59,8 +59,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         // Warn before the stop, because this command ends with the node if they share a container.
         let folder = arguments.node.folder();
         let has_keeper = container::has_keeper(&folder);
-        let mode = view.map_or(Mode::Unknown, |view| view.node.mode);
-        let may_be_undone = mode == Mode::Unknown && !has_keeper;
+        let service = Service::for_data_folder(&folder).await;
+        let is_starter_unknown =
+            view.map_or(service != Service::On, |view| view.node.mode == Mode::Unknown);
+        let may_be_undone = is_starter_unknown && !has_keeper;
         if may_be_undone && !arguments.temporary {
             output::stderr_line(UNKNOWN_STARTER);
         }
@@ -83,7 +85,6 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
 
         if !arguments.node.json {
-            let service = Service::for_data_folder(&folder).await;
             let start = service.start_command().unwrap_or_else(|| start_command(&folder));
             output::line(if has_keeper {
                 let until = if arguments.temporary { "until" } else { "even if" };

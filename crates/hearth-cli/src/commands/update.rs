@@ -33,6 +33,7 @@ const MAX_POLLS: u32 = 500;
 /// How often to repeat the check on a node of another version, and how many times.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(3);
 const MAX_RECHECKS: u32 = 30;
+const OLD_PROBLEM_RECHECKS: u32 = 5;
 
 /// Options of `hearth update`.
 #[derive(Args)]
@@ -168,10 +169,10 @@ async fn check_for_release(node: &mut Client) -> Result<(UpdatesView, bool), UiE
 async fn check_without_status(node: &mut Client) -> Result<(UpdatesView, bool), UiError> {
     let request = UpdateRequest { choice: UpdateChoice::Check };
     let before = node.update(request).await?;
-    for _ in 0..MAX_RECHECKS {
+    for rechecks in 1..=MAX_RECHECKS {
         tokio::time::sleep(RECHECK_INTERVAL).await;
         let updates = node.update(request).await?;
-        if has_result(&before, &updates) {
+        if has_result(&before, &updates, rechecks) {
             let has_failed = has_check_failed(&before, &updates);
             return Ok((UpdatesView { checking: false, ..updates }, has_failed));
         }
@@ -180,9 +181,11 @@ async fn check_without_status(node: &mut Client) -> Result<(UpdatesView, bool), 
 }
 
 /// Whether `after` has the result of the check that began in `before`, or there's none to wait for.
-fn has_result(before: &UpdatesView, after: &UpdatesView) -> bool {
+fn has_result(before: &UpdatesView, after: &UpdatesView, rechecks: u32) -> bool {
+    // A node keeps an earlier problem during a check, so the same one only counts after a while.
+    let is_problem_current = after.problem != before.problem || rechecks >= OLD_PROBLEM_RECHECKS;
     after.checked_ms != before.checked_ms
-        || after.problem.is_some()
+        || (after.problem.is_some() && is_problem_current)
         || matches!(
             after.state,
             UpdateState::Unavailable | UpdateState::Installed { .. } | UpdateState::Trial { .. }
@@ -374,8 +377,12 @@ mod tests {
             ("failed", UpdatesView { problem: Some("404".into()), ..before.clone() }, true),
             ("no source", UpdatesView { state: UpdateState::Unavailable, ..before.clone() }, true),
         ] {
-            assert_eq!(has_result(&before, &after), expected, "{name}");
+            assert_eq!(has_result(&before, &after, 1), expected, "{name}");
         }
+
+        let failing = UpdatesView { problem: Some("404".into()), ..before };
+        assert!(!has_result(&failing, &failing, 1), "the problem may be an earlier check's");
+        assert!(has_result(&failing, &failing, OLD_PROBLEM_RECHECKS));
     }
 
     #[test]

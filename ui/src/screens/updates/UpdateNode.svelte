@@ -12,6 +12,8 @@
 
   /** How long a check usually takes at most. */
   const CHECK_MS = 5_000;
+  /** How often to ask about an update that is waiting for its turn, which can take hours. */
+  const WAITING_MS = 60_000;
 
   const { backend, clock } = useApp();
   const query = new Query(backend, "update");
@@ -27,6 +29,15 @@
     }
     isChecking = false;
   }
+
+  // Follow an update until it has been installed or has failed. A check doesn't interrupt it.
+  $effect(() => {
+    const kind = query.latest?.state.kind;
+    if (kind !== "fetching" && kind !== "waiting") return undefined;
+    return clock.every(kind === "fetching" ? CHECK_MS : WAITING_MS, () => {
+      if (!query.busy) void query.ask({ choice: "check" });
+    });
+  });
 
   function choose(choice: UpdateChoice): void {
     if (choice === "check") void check();
