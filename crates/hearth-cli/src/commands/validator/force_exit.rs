@@ -86,9 +86,14 @@ pub(super) async fn shared_stake_with<'a>(
     let Ok(left) = client.shared_stake(SharedStakeRequest { cluster: None }).await else {
         return Ok(None);
     };
-    let stake = client.stake(StakeRequest { validator: validator.to_owned() }).await?;
-    if left.validator != stake.pubkey.to_string() {
-        return Ok(None);
-    }
-    Ok(Some(safe::Target { node, cluster: None }))
+    // A failed lookup isn't an error, because an exit can be forced without a beacon node.
+    let key = match validator.parse::<ValidatorPubkey>() {
+        Ok(key) => Some(key),
+        Err(_) => {
+            let request = StakeRequest { validator: validator.to_owned() };
+            client.stake(request).await.ok().map(|stake| stake.pubkey)
+        }
+    };
+    let is_left_stake = key.is_some_and(|key| key.to_string() == left.validator);
+    Ok(is_left_stake.then_some(safe::Target { node, cluster: None }))
 }
