@@ -32,6 +32,7 @@
 //! options        the owner's changes to that command line
 //! ports          the ports that the clients listen on
 //! setup          the installed clients, and every change to them (pure)
+//! migrations     reads what earlier versions stored about them
 //! checkpoint     decides whether to trust a checkpoint sync (pure)
 //! turn           which operator tries a new version first (pure)
 //! download       resumable, verified downloads; uses piece, http, signature, checksums, unpack
@@ -68,6 +69,7 @@ mod keeper;
 mod log;
 mod makers;
 mod manager;
+mod migrations;
 mod offer;
 mod options;
 mod orders;

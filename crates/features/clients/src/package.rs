@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 
 use hearth_text::text;
 use hearth_types::typed::parse_path;
-use hearth_update::{Download, Version};
+use hearth_update::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
+use crate::migrations::StoredProgram;
 use crate::recipe::Recipe;
 use crate::release::{Artifact, Evidence, Release};
 
@@ -29,7 +30,7 @@ pub struct Package {
 
 /// A client or runtime: its recipe, which says how to run it, and the origin of its files.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(try_from = "StoredProgram", into = "StoredProgram")]
+#[serde(try_from = "StoredProgram")]
 pub struct Program {
     pub recipe: Box<Recipe>,
     /// Source of its files.
@@ -37,58 +38,13 @@ pub struct Program {
 }
 
 /// Source of a program's files.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Origin {
     /// Hearth downloads them.
     Release(Release),
     /// The path of a binary that the owner supplied.
     Owner(PathBuf),
-}
-
-/// A program as it's stored in `clients.json`. One that came from a catalogue keeps the format that
-/// earlier versions of Hearth read and write.
-#[derive(Deserialize, Serialize)]
-struct StoredProgram {
-    recipe: Box<Recipe>,
-    origin: StoredOrigin,
-}
-
-#[derive(Deserialize, Serialize)]
-#[serde(rename_all = "snake_case")]
-enum StoredOrigin {
-    /// A download that a catalogue lists. Its version is in the recipe.
-    Catalogue(Download),
-    Release(Release),
-    Owner(PathBuf),
-}
-
-impl TryFrom<StoredProgram> for Program {
-    type Error = &'static str;
-
-    fn try_from(StoredProgram { recipe, origin }: StoredProgram) -> Result<Self, Self::Error> {
-        let origin = match origin {
-            StoredOrigin::Catalogue(file) => Origin::Release(Release::listed(
-                recipe.version.clone().ok_or("missing field `version`")?,
-                file,
-            )),
-            StoredOrigin::Release(release) => Origin::Release(release),
-            StoredOrigin::Owner(path) => Origin::Owner(path),
-        };
-        Ok(Self { recipe, origin })
-    }
-}
-
-impl From<Program> for StoredProgram {
-    fn from(Program { recipe, origin }: Program) -> Self {
-        let origin = match origin {
-            Origin::Release(release) if recipe.listed().as_ref() == Some(&release) => {
-                StoredOrigin::Catalogue(release.file.with_hash(release.file.id()))
-            }
-            Origin::Release(release) => StoredOrigin::Release(release),
-            Origin::Owner(path) => StoredOrigin::Owner(path),
-        };
-        Self { recipe, origin }
-    }
 }
 
 /// Parses a path that was typed into the app, where no shell has expanded `~`.
@@ -249,19 +205,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn program_that_an_earlier_version_has_stored_keeps_its_folder_and_its_form() {
+    fn program_that_an_earlier_version_has_stored_keeps_its_folder() {
         let file = json!({ "name": "erigon.tar.gz", "url": "https://a/b", "bytes": 1, "sha256": "ab".repeat(32) });
         let recipe = json!({
             "name": "Erigon", "layer": "execution", "version": "3.6.1", "program": "erigon",
             "sources": { this_system(): "https://a/b" }, "files": { this_system(): file }, "proof": { "sums": "https://a/c" },
         });
         let stored = json!({ "recipe": recipe, "origin": { "catalogue": file } });
-        let program: Program = serde_json::from_value(stored.clone()).unwrap();
+        let program: Program = serde_json::from_value(stored).unwrap();
         assert_eq!(program.home(), Path::new("programs/erigon-3.6.1-abababababab"));
         let written = serde_json::to_value(&program).unwrap();
-        assert_eq!(
-            (&written["origin"], &written["recipe"]["version"]),
-            (&stored["origin"], &recipe["version"])
-        );
+        assert_eq!(written["origin"]["release"]["version"], "3.6.1");
+        assert_eq!(serde_json::from_value::<Program>(written).unwrap(), program);
     }
 }
