@@ -41,9 +41,6 @@ struct Arguments {
     /// Clients that you have run on a public test network in this version, such as Geth,Prysm.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     tried: Vec<String>,
-    /// Has no effect. Scripts for earlier versions name it.
-    #[arg(long, value_name = "FILE", hide = true)]
-    keyring: Option<PathBuf>,
     /// Leave out the files of other systems.
     #[arg(long)]
     only_this_system: bool,
@@ -65,11 +62,6 @@ fn main() -> Result<()> {
 
 /// Writes the draft, and returns a report.
 async fn run(arguments: &Arguments, now: Timestamp) -> Result<String> {
-    if arguments.keyring.is_some() {
-        println!(
-            "--keyring is ignored, also its revocations. The makers' keys are those that a node uses."
-        );
-    }
     let draft = arguments.out.join(DRAFT);
     fs::create_dir_all(&arguments.out).with_context(|| arguments.out.display().to_string())?;
     // After a failure, an earlier draft could be signed by mistake.

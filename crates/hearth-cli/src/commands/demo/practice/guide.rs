@@ -89,18 +89,18 @@ impl Guide {
 
     /// Formats a command for the practice node, below its purpose. `arguments` is the part after
     /// `hearth`.
-    pub(super) fn suggest(&self, purpose: &str, arguments: &str) -> String {
+    fn suggest(&self, purpose: &str, arguments: &str) -> String {
         format!("{purpose}:\n  hearth {arguments} {}", self.node_options)
     }
 
     /// A path for a backup that doesn't exist yet, as a shell argument.
-    pub(super) fn new_backup(&self) -> String {
+    fn new_backup(&self) -> String {
         let mut paths =
             (1..=u16::MAX).map(|number| self.files.join(format!("sam-{number}.hearthbackup")));
         paths.find(|path| !path.exists()).map_or_else(|| "FILE".to_owned(), |path| argument(&path))
     }
 
-    pub(super) fn restore(&self, backup: Option<&str>) -> String {
+    fn restore(&self, backup: Option<&str>) -> String {
         let Some(backup) = backup else {
             return self.suggest(
                 "If you have a backup, restore it by replacing FILE with its path",

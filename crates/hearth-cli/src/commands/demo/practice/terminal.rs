@@ -47,20 +47,7 @@ enum Input {
     Next,
     /// A request for the command that starts this kind of run.
     Plan(RunKind),
-    /// A word that performed a step in earlier versions. It now shows that step's real command.
-    Former(Former),
     Unknown,
-}
-
-/// The steps that earlier versions performed when their name was typed here.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Former {
-    Backup,
-    Restore,
-    Send,
-    Deposit,
-    Add,
-    Withdraw,
 }
 
 pub(super) struct Terminal {
@@ -118,7 +105,6 @@ impl Terminal {
                 step.map_or_else(|| self.guide.waiting(), |step| self.guide.describe(&step))
             }
             Input::Plan(kind) => self.guide.plan(kind),
-            Input::Former(word) => self.real_command(rehearsal, word).await,
             Input::Unknown => HELP.to_owned(),
         };
         output::verbatim(format!("\n{text}\n"));
@@ -187,28 +173,6 @@ impl Terminal {
             output::line("You had no backup, so your key share is gone, and you'll start over.");
         }
     }
-
-    /// Returns the real command for a word from an earlier version.
-    async fn real_command(&self, rehearsal: &mut Rehearsal, word: Former) -> String {
-        let state = rehearsal.state().await;
-        let due = async { Step::read(&mut rehearsal.own_node().await?, &state).await };
-        let is_committee_step = matches!(word, Former::Backup | Former::Send | Former::Deposit);
-        if let Ok(Some(step @ (Step::Committee(_) | Step::CommitteeDeposit(_)))) = due.await
-            && is_committee_step
-        {
-            return self.guide.describe(&step);
-        }
-
-        let arguments = match word {
-            Former::Backup => format!("backup create {}", self.guide.new_backup()),
-            Former::Restore => return self.guide.restore(self.backup.as_deref()),
-            Former::Send => "cluster committee send --browser".to_owned(),
-            Former::Deposit => "validator deposit send --browser".to_owned(),
-            Former::Add => "validator top-up VALIDATOR 1 --browser".to_owned(),
-            Former::Withdraw => "validator withdraw VALIDATOR 1 --browser".to_owned(),
-        };
-        self.guide.suggest("Use the real command for that, in your second terminal", &arguments)
-    }
 }
 
 fn parse(line: &str) -> Input {
@@ -225,12 +189,6 @@ fn parse(line: &str) -> Input {
         ["friends"] => Input::Plan(RunKind::Friends),
         ["shared"] => Input::Plan(RunKind::SharedStake),
         ["professionals"] => Input::Plan(RunKind::Professionals),
-        ["backup"] => Input::Former(Former::Backup),
-        ["restore"] => Input::Former(Former::Restore),
-        ["send"] => Input::Former(Former::Send),
-        ["deposit"] => Input::Former(Former::Deposit),
-        ["add"] => Input::Former(Former::Add),
-        ["withdraw"] => Input::Former(Former::Withdraw),
         _ => Input::Unknown,
     }
 }
@@ -260,9 +218,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_of_earlier_versions_are_understood_and_none_acts_for_the_user() {
+    fn no_typed_word_acts_for_the_user() {
         for word in ["backup", "restore", "send", "deposit", "add", "withdraw"] {
-            assert!(matches!(parse(word), Input::Former(_)), "{word}");
+            assert_eq!(parse(word), Input::Unknown, "{word}");
         }
         assert_eq!(parse("next"), Input::Next);
         assert_eq!(parse(" lose  3 "), Input::Event(RehearsalCommand::Lose { operator: 3 }));
