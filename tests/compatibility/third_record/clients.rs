@@ -22,6 +22,15 @@ fn stored(folder: &Path) -> Value {
     serde_json::from_slice(&fs::read(folder.join("clients.json")).unwrap()).unwrap()
 }
 
+/// Rewrites a program from a catalogue as the release that it's migrated to.
+fn expect_release(program: &mut Value) {
+    let file = &program["origin"]["catalogue"];
+    let evidence = json!({ "catalogue": { "sha256": file["sha256"] } });
+    let file = json!({ "name": file["name"], "url": file["url"], "bytes": file["bytes"], "evidence": evidence });
+    let release = json!({ "version": program["recipe"]["version"], "file": file });
+    program["origin"] = json!({ "release": release });
+}
+
 #[test]
 fn recorded_clients_are_stopped_and_keep_their_whole_setup() {
     let folder = data_folder();
@@ -31,6 +40,7 @@ fn recorded_clients_are_stopped_and_keep_their_whole_setup() {
 
     let new = stored(folder.path());
     old["setup"]["wanted"] = json!("stopped");
+    expect_release(&mut old["setup"]["consensus"]["package"]["client"]);
     assert_eq!(lost(&old["setup"], &new["setup"], "setup"), None);
     assert_eq!(new["revision"], old["revision"].as_u64().unwrap() + 1);
     assert_eq!(new["launches"], json!({}));

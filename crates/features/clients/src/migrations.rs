@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use hearth_update::Download;
-use serde::Deserialize;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer};
 
 use crate::package::{Origin, Program};
 use crate::recipe::Recipe;
@@ -11,7 +12,7 @@ use crate::release::Release;
 
 /// A program as any version has stored it.
 #[derive(Deserialize)]
-pub(crate) struct StoredProgram {
+struct StoredProgram {
     recipe: Box<Recipe>,
     origin: StoredOrigin,
 }
@@ -25,15 +26,15 @@ enum StoredOrigin {
     Owner(PathBuf),
 }
 
-impl TryFrom<StoredProgram> for Program {
-    type Error = &'static str;
-
-    fn try_from(StoredProgram { recipe, origin }: StoredProgram) -> Result<Self, Self::Error> {
+impl<'de> Deserialize<'de> for Program {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let StoredProgram { recipe, origin } = StoredProgram::deserialize(deserializer)?;
         let origin = match origin {
-            StoredOrigin::Catalogue(file) => Origin::Release(Release::listed(
-                recipe.version.clone().ok_or("missing field `version`")?,
-                file,
-            )),
+            StoredOrigin::Catalogue(file) => {
+                let version = recipe.version.clone();
+                let version = version.ok_or_else(|| D::Error::missing_field("version"))?;
+                Origin::Release(Release::listed(version, file))
+            }
             StoredOrigin::Release(release) => Origin::Release(release),
             StoredOrigin::Owner(path) => Origin::Owner(path),
         };

@@ -10,7 +10,6 @@ use hearth_update::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
-use crate::migrations::StoredProgram;
 use crate::recipe::Recipe;
 use crate::release::{Artifact, Evidence, Release};
 
@@ -29,8 +28,9 @@ pub struct Package {
 }
 
 /// A client or runtime: its recipe, which says how to run it, and the origin of its files.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(try_from = "StoredProgram")]
+///
+/// The module `migrations` deserializes it.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Program {
     pub recipe: Box<Recipe>,
     /// Source of its files.
