@@ -85,10 +85,10 @@ fn start_node(
     let safe = plan.safe();
     let cluster = json!({
         "cluster": shared.id, "name": "", "created": "", "lock_version": "", "needed": 3,
-        "network": name, "words": "", "operators": [],
+        "network": name, "words": "", "cluster_words": [], "operators": [],
         "validators": [{
             "pubkey": shared.validator, "stage": "active", "fee_recipient": safe,
-            "withdrawal_address": safe,
+            "withdrawal_address": safe, "paid_out": false,
         }],
     });
     let cluster = serde_json::from_value(cluster).expect("a cluster's details");

@@ -133,5 +133,5 @@ fn hostile_files_are_refused_at_once() {
         work.refuses(&format!("cluster show {name}"), reason);
     }
     fs::write(work.path("bytes.json"), b"{\"name\":\"\xff\xfe\"}").unwrap();
-    work.refuses("cluster verify bytes.json", "line 1, column");
+    work.refuses("cluster verify bytes.json", "it is not UTF-8 text (line 1)");
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { within } from "./window";
+import { eventually, within } from "./window";
 
 describe("the owner of a node", () => {
   test("can stop the node only after ticking every statement", () =>
@@ -79,7 +79,9 @@ describe("the owner of a node", () => {
 
       const before = await window.asked("update");
       await window.advance(60_000);
-      await expect.poll(() => window.asked("update")).toBeGreaterThan(before);
+      await eventually(async () => {
+        expect(await window.asked("update")).toBeGreaterThan(before);
+      });
     }));
 
   test("starts a node that they stopped", () =>

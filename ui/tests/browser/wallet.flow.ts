@@ -62,7 +62,8 @@ let browser: Promise<Browser> | undefined;
 
 async function visiting(work: (visit: Visit) => Promise<void>): Promise<void> {
   const folder = mkdtempSync("/tmp/hw-");
-  const words = ["stake", "force-exit", `0x${KEY}`, "--network", "hoodi", "--browser", "--yes", "--data-dir", folder];
+  const options = ["--network", "hoodi", "--browser", "--yes", "--data-dir", folder];
+  const words = ["validator", "force-exit", `0x${KEY}`, ...options];
   const context = await (await (browser ??= launch())).newContext();
   const command = spawn(program ?? "", words, { env: { ...isolatedEnvironment(folder), BROWSER: "none" } });
   try {
