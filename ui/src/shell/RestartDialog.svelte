@@ -18,6 +18,10 @@
   const app = useApp();
   const restart = new Query(app.backend, "restart");
   let isRestarting = $state(false);
+  /** When the node started. It's unknown for a node of another version. */
+  const startedMs = $derived(app.node.view?.node.started_ms);
+  /** Once the user has asked for a restart, the run of the node that it ends. */
+  let ending = $state<{ startedMs: number | undefined } | null>(null);
   // This only fetches the current state, and doesn't restart anything.
   choose("show");
   const reply = $derived(restart.latest);
@@ -26,8 +30,13 @@
     reply?.waiting === false && reply.consequence !== "" && !isRestarting && hasNoSpare(app.node.view?.clusters ?? []),
   );
 
+  $effect(() => {
+    if (ending !== null && startedMs !== undefined && startedMs !== ending.startedMs) close();
+  });
+
   function choose(choice: RestartChoice): void {
     isRestarting = choice === "now";
+    if (choice === "now" || choice === "when_safe") ending = { startedMs };
     void restart.ask({ choice });
   }
   function close(): void {

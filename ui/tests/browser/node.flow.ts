@@ -66,6 +66,7 @@ describe("the owner of a node", () => {
       await window.act("lose");
       await window.act("return");
       await page.getByText("All is well.").first().waitFor();
+      await page.getByRole("dialog").waitFor({ state: "detached" });
     }));
 
   test("follows the update of an older node while it waits for its turn", () =>
