@@ -283,6 +283,10 @@ fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
         // The demo's beacon nodes only respond once the slowest node has started.
         || line.contains("waiting for beacon node")
         || line.contains(&read_early)
+        // The genesis slot has no block, and no preferences for one. If such a request fails in
+        // another slot, the missed duty has its own line.
+        || line.contains(" duty=0/proposer")
+        || line.contains("beacon node request failed about=\"block\"")
         || away.any(|slot| line.contains(&format!(" duty={slot}/")))
 }
 
@@ -320,6 +324,7 @@ mod tests {
             (1, "WARN connection lost peer=operator 3", true),
             (2, "WARN duty missed duty=10/proposer", true),
             (1, "WARN duty missed duty=10/proposer", false),
+            (1, "WARN duty missed duty=0/proposer", true),
             (2, "WARN duty missed duty=14/proposer", false),
             (3, "WARN refused a message peer=operator 1", false),
         ] {
