@@ -138,6 +138,10 @@ impl File {
         Ok(KeyFile { file: self.clone(), content, stated: stated_validator(&json), is_disabled })
     }
 
+    fn stated_key(&self) -> Option<ValidatorPubkey> {
+        stated_validator(&read_json(&self.path, MAX_KEY_FILE_BYTES).ok()?)
+    }
+
     /// Whether this is clearly not a keystore: it's JSON without a `crypto` field, such as deposit
     /// data or a cluster lock, or it's too large.
     fn is_other_json(&self) -> bool {
@@ -232,6 +236,7 @@ impl Found {
     /// Parses all keystores and wallets among the files, in the order of their paths.
     pub(super) fn any(&mut self) -> Result<Vec<KeyFile>, KeysError> {
         let mut keystores = Vec::new();
+        let mut damaged_copies = Vec::new();
         for file in &self.files {
             if let Some(purpose) = file.other_purpose() {
                 self.left_out.push(format!("{} {purpose}", file.path.display()));
@@ -258,8 +263,17 @@ impl Found {
                     return Err(error);
                 }
                 Err(_) if !file.is_named_keystore() && file.is_other_json() => {}
+                Err(error) if file.is_copy => damaged_copies.push((file.stated_key(), error)),
                 Err(error) => self.left_out.push(error.to_string()),
             }
+        }
+
+        // A file that states a key of its own is no copy, whatever its name.
+        for (stated, error) in damaged_copies {
+            if stated.is_some() && keystores.iter().all(|keystore| keystore.stated != stated) {
+                return Err(error);
+            }
+            self.left_out.push(error.to_string());
         }
         Ok(keystores)
     }

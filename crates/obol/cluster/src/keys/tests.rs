@@ -161,6 +161,11 @@ fn keystore_of_another_validator_is_never_skipped_as_a_copy() {
     fs::write(home.path().join("password.txt"), "one").unwrap();
     let refused = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).unwrap_err();
     assert!(refused.to_string().contains("keystore batch2.json"), "{refused}");
+
+    let path = home.path().join("keystore batch2.json");
+    fs::write(&path, fs::read_to_string(&path).unwrap().replace("kdf", "damaged")).unwrap();
+    let refused = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).unwrap_err();
+    assert!(refused.to_string().contains("keystore batch2.json"), "{refused}");
 }
 
 fn moved(folder: &Path, name: &str) {
