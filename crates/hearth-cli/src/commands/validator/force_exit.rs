@@ -86,6 +86,11 @@ pub(super) async fn shared_stake_with<'a>(
     let Ok(left) = client.shared_stake(SharedStakeRequest { cluster: None }).await else {
         return Ok(None);
     };
+    // A beacon node must not turn one of the operator's other validators into that stake's.
+    if !lookup::clusters_with(&mut client, view.own_clusters(), validator).await?.is_empty() {
+        return Ok(None);
+    }
+
     // A failed lookup isn't an error, because an exit can be forced without a beacon node.
     let key = match validator.parse::<ValidatorPubkey>() {
         Ok(key) => Some(key),

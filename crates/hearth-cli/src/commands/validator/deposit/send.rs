@@ -71,7 +71,8 @@ async fn shared_stake<'a>(
     let view = client.status(StatusRequest {}).await?;
 
     // The status doesn't list a cluster that this operator has left.
-    if view.clusters.is_empty()
+    if named.is_none()
+        && view.own_clusters().next().is_none()
         && view.left_out.is_empty()
         && client.shared_stake(SharedStakeRequest { cluster: None }).await.is_ok()
     {
