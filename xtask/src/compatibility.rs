@@ -7,6 +7,7 @@ use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
@@ -32,6 +33,9 @@ const SLOTS_PER_RESTART: u64 = 6;
 const OUTPUT_DELAY_SLOTS: u64 = 2;
 /// As on mainnet: shorter ones leave no time for a block whose first leader is restarting.
 const SLOT_MS: &str = "12000";
+/// When in its slot a restart happens. This is after the slot's duties, because the operator may
+/// be the only one with the payload of its block.
+const RESTART_OFFSET: Duration = Duration::from_secs(10);
 
 /// Options of the task.
 #[derive(Args)]
@@ -175,17 +179,25 @@ fn run_group(runner: &mut Runner, group: &Group, fork: &str, binaries: &Binaries
     }
     demo.arg("--keep").arg(&folder).env("HEARTH_STATE_DIR", folder.join("state"));
 
+    // What the previous release logs before any update isn't judged.
+    let mut logs_before = None;
     let restart_if_due = |line: &str| {
         let now = slot_of(line).map(|slot| slot + OUTPUT_DELAY_SLOTS);
-        match group.restarts().find(|restart| Some(restart.slots.start) == now) {
-            Some(due) => restart(&due, binaries, &folder),
-            None => Ok(()),
+        let Some(due) = group.restarts().find(|restart| Some(restart.slots.start) == now) else {
+            return Ok(());
+        };
+        std::thread::sleep(RESTART_OFFSET);
+        if logs_before.is_none() {
+            logs_before = Some(read_logs(&folder)?);
         }
+        restart(&due, binaries, &folder)
     };
     let ran = runner.followed(&format!("Updating a {}", group.name), demo, restart_if_due);
     let output = ran.with_context(|| format!("The logs are in {}", folder.display()))?;
 
-    let complaints = [not_returned(group, &output), complaints(group, &folder)?].concat();
+    let logs_before = logs_before.context("no operator was restarted")?;
+    let logged = complaints(group, &logs_before, &read_logs(&folder)?);
+    let complaints = [not_returned(group, &output), logged].concat();
     if !complaints.is_empty() {
         bail!("{}\nThe logs are in {}", complaints.join("\n"), folder.display());
     }
@@ -252,12 +264,20 @@ fn not_returned(group: &Group, output: &str) -> Vec<String> {
     all
 }
 
-/// Warnings and errors in the operators' logs, except those that the restarts cause.
-fn complaints(group: &Group, folder: &Path) -> Result<Vec<String>> {
-    let mut all = Vec::new();
-    for operator in 1..=OPERATORS {
+/// Each operator's log.
+fn read_logs(folder: &Path) -> Result<Vec<String>> {
+    let read = |operator| {
         let log = node_folder(folder, operator).join("hearth.log");
-        let log = fs::read_to_string(&log).with_context(|| log.display().to_string())?;
+        fs::read_to_string(&log).with_context(|| log.display().to_string())
+    };
+    (1..=OPERATORS).map(read).collect()
+}
+
+/// Warnings and errors that the logs have gained, except those that the restarts cause.
+fn complaints(group: &Group, logs_before: &[String], logs: &[String]) -> Vec<String> {
+    let mut all = Vec::new();
+    for (operator, (before, log)) in (1..).zip(logs_before.iter().zip(logs)) {
+        let log = log.strip_prefix(before).unwrap_or(log);
         let complaints =
             log.lines().filter(|line| line.contains(" WARN ") || line.contains(" ERROR "));
         all.extend(
@@ -266,28 +286,16 @@ fn complaints(group: &Group, folder: &Path) -> Result<Vec<String>> {
                 .map(|line| format!("operator {operator}: {line}")),
         );
     }
-    Ok(all)
+    all
 }
 
-/// Whether a start or a restart causes this line: peers lose the connection, and an operator that
-/// has just started sits out some duties.
+/// Whether a restart causes this line: peers lose the connection, and an operator that has just
+/// started sits out some duties.
 fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
     let own_restarts = group.restarts().filter(|restart| restart.operator == operator);
     // By the last slot before the next restart, the operator must take part in everything again.
     let mut away = own_restarts.flat_map(|restart| restart.slots.start..restart.slots.end - 1);
-    // A waiting operator reads a block as its slot begins. The simulated chain then serves a block
-    // of its own, with the same root as the proposed one.
-    let read_early = format!("duty not on the chain duty={}/proposer", group.first_slot);
-
-    line.contains("connection lost")
-        // The demo's beacon nodes only respond once the slowest node has started.
-        || line.contains("waiting for beacon node")
-        || line.contains(&read_early)
-        // The genesis slot has no block, and no preferences for one. If such a request fails in
-        // another slot, the missed duty has its own line.
-        || line.contains(" duty=0/proposer")
-        || line.contains("beacon node request failed about=\"block\"")
-        || away.any(|slot| line.contains(&format!(" duty={slot}/")))
+    line.contains("connection lost") || away.any(|slot| line.contains(&format!(" duty={slot}/")))
 }
 
 #[cfg(test)]
@@ -324,18 +332,18 @@ mod tests {
             (1, "WARN connection lost peer=operator 3", true),
             (2, "WARN duty missed duty=10/proposer", true),
             (1, "WARN duty missed duty=10/proposer", false),
-            (1, "WARN duty missed duty=0/proposer", true),
             (2, "WARN duty missed duty=14/proposer", false),
             (3, "WARN refused a message peer=operator 1", false),
         ] {
             assert_eq!(is_expected(&CLUSTER, operator, line), expected, "{line}");
         }
-        for (line, expected) in [
-            ("WARN duty not on the chain duty=4/proposer", true),
-            ("WARN duty not on the chain duty=5/proposer", false),
-            ("WARN duty missed duty=4/proposer", false),
-        ] {
-            assert_eq!(is_expected(&COMMITTEE, 1, line), expected, "{line}");
-        }
+    }
+
+    #[test]
+    fn only_warnings_since_the_first_update_count() {
+        let before = "1 WARN duty missed duty=0/proposer\n".to_owned();
+        let log = format!("{before}2 INFO ready\n3 WARN refused a message\n");
+        let found = complaints(&CLUSTER, &[before], &[log]);
+        assert_eq!(found, ["operator 1: 3 WARN refused a message"]);
     }
 }
