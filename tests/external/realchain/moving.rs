@@ -175,7 +175,7 @@ async fn split(life: &mut Life, owner: &mut Owner) {
         life.window(operator).await.take_seat(request).await.expect("the seat is free");
     }
     all_reach(life, FormingStage::Agreeing).await;
-    owner.does(&[&["see", "The organizer has its full key"]]);
+    owner.does(&[&["unfold", "Risks"], &["see", "still holds the full key"]]);
     owner.picture("words");
     owner.does(&[&["press", "They match"]]);
     for operator in 1..OPERATORS {
