@@ -2,14 +2,14 @@
 
 use anyhow::ensure;
 use hearth_api::secret::Secret;
-use hearth_files::passphrase::{MIN_PASSPHRASE_CHARS, Weakness, weakness};
+use hearth_files::passphrase::{MIN_PASSPHRASE_CHARS, Weakness, check_strength};
 
 use crate::output;
 
 /// Returns a new passphrase. `noun` is what the command calls it, and `read` gets it from the file
 /// or else prompts with the given question.
 ///
-/// A guessable passphrase from a file only causes a warning, so that scripts keep working.
+/// A weak passphrase is refused where the file is written. The prompt only checks it to ask again.
 pub(crate) fn choose(
     noun: &str,
     is_from_file: bool,
@@ -17,32 +17,21 @@ pub(crate) fn choose(
 ) -> anyhow::Result<Secret> {
     let question = format!("Choose a {noun} (at least {MIN_PASSPHRASE_CHARS} characters)");
     if is_from_file {
-        let passphrase = read(&question)?;
-        // One that's too short is refused when the backup is written.
-        let is_long_enough = passphrase.reveal().trim().chars().count() >= MIN_PASSPHRASE_CHARS;
-        if is_long_enough && weakness(passphrase.reveal()).is_some() {
-            output::warnings(&[format!(
-                "This {noun} is too easy to guess, so anyone who gets the backup could open it. \
-                 Replace the backup with one whose {noun} has four or five random words."
-            )]);
-        }
-        return Ok(passphrase);
+        return read(&question);
     }
-
-    output::stderr_line(format!("If you run several seats, give each one its own {noun}."));
 
     // Ask again after a mistake. Otherwise the user may type their next attempt into the shell.
     loop {
         let passphrase = read(&question)?;
         ensure!(!passphrase.reveal().is_empty(), "no {noun} was entered, so nothing was written");
 
-        output::stderr_line(match weakness(passphrase.reveal()) {
-            Some(Weakness::TooShort) => "That's too short. Try four or five random words.",
-            Some(Weakness::Guessable) => {
+        output::stderr_line(match check_strength(passphrase.reveal()) {
+            Err(Weakness::TooShort) => "That's too short. Try four or five random words.",
+            Err(Weakness::Guessable) => {
                 "That's too easy to guess. Avoid repeats and runs like 1234."
             }
-            None if read(&format!("Repeat the {noun}"))? == passphrase => return Ok(passphrase),
-            None => "The two entries don't match. Try again.",
+            Ok(()) if read(&format!("Repeat the {noun}"))? == passphrase => return Ok(passphrase),
+            Ok(()) => "The two entries don't match. Try again.",
         });
     }
 }
@@ -53,9 +42,9 @@ mod tests {
 
     const GOOD: &str = "amber bridge candle";
 
-    fn chosen(is_from_file: bool, entries: &[&str]) -> Option<String> {
+    fn chosen(entries: &[&str]) -> Option<String> {
         let mut entries = entries.iter();
-        let chosen = choose("passphrase", is_from_file, |_| Ok((*entries.next().unwrap()).into()));
+        let chosen = choose("passphrase", false, |_| Ok((*entries.next().unwrap()).into()));
         assert_eq!(entries.next(), None);
         chosen.ok().map(|passphrase| passphrase.reveal().to_owned())
     }
@@ -63,12 +52,7 @@ mod tests {
     #[test]
     fn prompt_asks_again_until_a_good_passphrase_is_repeated() {
         let entries = ["short", "123456789012", GOOD, "amber bridge handle", GOOD, GOOD];
-        assert_eq!(chosen(false, &entries).as_deref(), Some(GOOD));
-        assert_eq!(chosen(false, &["short", ""]), None);
-    }
-
-    #[test]
-    fn guessable_passphrase_from_a_file_is_used() {
-        assert_eq!(chosen(true, &["123456789012"]).as_deref(), Some("123456789012"));
+        assert_eq!(chosen(&entries).as_deref(), Some(GOOD));
+        assert_eq!(chosen(&["short", ""]), None);
     }
 }

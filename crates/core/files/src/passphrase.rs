@@ -9,7 +9,7 @@ use thiserror::Error;
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
-pub use self::strength::{MIN_PASSPHRASE_CHARS, Weakness, weakness};
+pub use self::strength::{MIN_PASSPHRASE_CHARS, Weakness, check_strength};
 
 /// Quotes that people and shells put around a value.
 const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('“', '”'), ('„', '“'), ('«', '»')];

@@ -13,11 +13,12 @@ mod practice;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_cluster::{
-    BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup,
+    BackupFacts, NotOwnBackup, Restored, VerifyOptions, back_up, restore, stated_lock_hash,
+    test_backup,
 };
 use hearth_demo::rehearsal::PracticeDirs;
 use hearth_home::folder::{COMMITTEE_KEYS, LOCK, cluster_folders, home_of};
@@ -97,8 +98,8 @@ pub(crate) struct TestArguments {
     /// Backup file.
     #[arg(value_parser = path())]
     file: PathBuf,
-    /// Your node's data directory. The test is recorded there, because you need a tested backup
-    /// before you deposit.
+    /// Your node's data directory. If this is that node's own backup, the test is recorded there,
+    /// because you need a tested backup before you deposit.
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     #[command(flatten)]
@@ -143,6 +144,9 @@ impl PassphraseArguments {
     /// twice.
     fn choose(&self) -> anyhow::Result<Secret> {
         let is_from_file = self.passphrase_file.is_some();
+        if !is_from_file {
+            output::stderr_line("If you run several seats, give each one its own passphrase.");
+        }
         new_passphrase::choose("passphrase", is_from_file, |question| self.read(question))
     }
 
@@ -250,9 +254,8 @@ fn back_up_cluster(
     BackupNotes { made_ms: Some(now_ms), ..BackupNotes::load(data_dir) }.save(data_dir);
 
     work("Testing the backup", |progress| test_backup(file, passphrase, verify, progress))?
-        .with_context(|| failed_test(file))?;
-
-    note_test(data_dir);
+        .with_context(|| failed_test(file))?
+        .record_test(data_dir)?;
 
     output::line(format!("Wrote {}.\n{}", file.display(), describe(&made)));
     // The emergency sheet explains how to exit the validators without the operators.
@@ -269,9 +272,18 @@ fn back_up_cluster(
     Ok(made.left_behind)
 }
 
-/// Records in the cluster's directory that its backup has just passed a test.
-fn note_test(cluster_dir: &Path) {
-    BackupNotes { tested_ms: Some(now_ms()), ..BackupNotes::load(cluster_dir) }.save(cluster_dir);
+/// Records the test for the cluster in `data_dir` whose backup this is, and returns whether there
+/// is one. Fails if the backup could be mistaken for it, because it has the same validators.
+fn record_test(facts: &BackupFacts, data_dir: &Path) -> Result<bool, NotOwnBackup> {
+    let mut result = Ok(false);
+    for folder in cluster_folders(data_dir).unwrap_or_default() {
+        match facts.record_test(&folder) {
+            Ok(()) => return Ok(true),
+            Err(NotOwnBackup::Unrelated) => {}
+            Err(other) => result = Err(other),
+        }
+    }
+    result
 }
 
 fn print_left_behind(left_behind: &LeftBehind) {
@@ -295,15 +307,19 @@ fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
     let facts = work("Opening the key shares", |progress| {
         test_backup(file, &passphrase, &verify, progress).map_err(anyhow::Error::from)
     })??;
-    // Record the test only for the cluster that this backup belongs to, if the node has it.
-    if let Some(cluster) = &facts.folder_in(&data_dir) {
-        note_test(cluster);
-    }
+    let is_own = record_test(&facts, &data_dir)
+        .map_err(|reason| anyhow!("{reason} Nothing was recorded in {}.", data_dir.display()))?;
 
     output::line(format!(
         "This backup can be restored. No keys were written to disk.\n{}",
         describe(&facts)
     ));
+    if !is_own {
+        output::line(format!(
+            "\nIt doesn't match any cluster in {}, so it doesn't count as that node's backup.",
+            data_dir.display()
+        ));
+    }
     if facts.read_as_before {
         output::warnings(&[
             "this backup was encrypted by an earlier version, which used the first line of the passphrase \

@@ -11,13 +11,16 @@
 //! backup writes nothing.
 
 mod document;
+mod owner;
 
 use std::path::{Path, PathBuf};
 
 use age::secrecy::SecretString;
+pub(crate) use document::BackupShares;
 use document::{CheckedDocument, Document, collect_document, settings_in};
+use hearth_crypto::k1::NodePublicKey;
 use hearth_files::passphrase::{
-    MIN_PASSPHRASE_CHARS, UnclearPassphrase, candidate_passphrases, normalize_for_backup,
+    UnclearPassphrase, Weakness, candidate_passphrases, check_strength, normalize_for_backup,
 };
 use hearth_files::state::{PREVIOUS, SHARED_PLAN, SHARED_STATE, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, create_atomically, create_synced, refuse_occupied};
@@ -28,7 +31,8 @@ use hearth_model::secret::Secret;
 use hearth_settings::{add_missing, portable};
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, LoadError, Passwords, WriteError};
 use hearth_text::text;
-use hearth_types::{LockHash, OperatorIndex};
+use hearth_types::{LockHash, OperatorIndex, ValidatorPubkey};
+pub use owner::NotOwnBackup;
 use thiserror::Error;
 use zeroize::Zeroizing;
 
@@ -48,9 +52,9 @@ const MAX_REASON_CHARS: usize = 300;
 /// Why a backup couldn't be created or opened. Nothing was written.
 #[derive(Debug, Error)]
 pub enum BackupError {
-    /// The passphrase is too short.
-    #[error("{}", text!("backupError.weakPassphrase", least = MIN_PASSPHRASE_CHARS))]
-    WeakPassphrase,
+    /// The passphrase for a new backup is too weak.
+    #[error(transparent)]
+    WeakPassphrase(#[from] Weakness),
     /// The passphrase is ambiguous.
     #[error(transparent)]
     UnclearPassphrase(#[from] UnclearPassphrase),
@@ -98,6 +102,10 @@ pub struct BackupFacts {
     pub lock_hash: LockHash,
     /// Operator that the backup belongs to.
     pub operator: OperatorIndex,
+    /// That operator's public node key.
+    pub node_key: NodePublicKey,
+    /// The cluster's first validator, which stays the same through every change of the cluster.
+    pub first_validator: Option<ValidatorPubkey>,
     /// Number of operators.
     pub operators: usize,
     /// Number of validators. The backup has a key share of each.
@@ -161,9 +169,7 @@ pub fn back_up(
     opened: Opened<'_>,
 ) -> Result<BackupFacts, BackupError> {
     let passphrase = normalize_for_backup(passphrase.reveal())?;
-    if passphrase.chars().count() < MIN_PASSPHRASE_CHARS {
-        return Err(BackupError::WeakPassphrase);
-    }
+    check_strength(&passphrase)?;
 
     let mut document = collect_document(folder, options, installation, now_ms)?;
     // A cluster in a subfolder of the data directory also needs the node's own settings.
@@ -204,6 +210,17 @@ pub fn test_backup(
     opened: Opened<'_>,
 ) -> Result<BackupFacts, BackupError> {
     Ok(unseal(file, passphrase, options, opened)?.facts)
+}
+
+/// Decrypts the key shares in a backup, in memory.
+pub(crate) fn open_shares(
+    file: &Path,
+    passphrase: &Secret,
+    options: &VerifyOptions,
+    opened: Opened<'_>,
+) -> Result<BackupShares, BackupError> {
+    let (text, _) = open(file, &read_sealed(file)?, passphrase, MAX_SCRYPT_LOG_N)?;
+    read_document(file, &text)?.open_shares(file, options, opened)
 }
 
 /// Restores a backup to the folder `to`, which must be missing or empty.
@@ -343,17 +360,20 @@ fn unseal(
     options: &VerifyOptions,
     opened: Opened<'_>,
 ) -> Result<CheckedDocument, BackupError> {
-    let unreadable = |source| BackupError::Unreadable { path: file.to_owned(), source };
-    let bytes = std::fs::metadata(file).map_err(unreadable)?.len();
-    if bytes > MAX_BYTES {
-        return Err(malformed(file, "it's too large to be a backup"));
-    }
-
-    let sealed = std::fs::read(file).map_err(unreadable)?;
+    let sealed = read_sealed(file)?;
     let (text, read_as_before) = open(file, &sealed, passphrase, MAX_SCRYPT_LOG_N)?;
-    let mut whole = read_document(file, &text)?.check(file, options, bytes, opened)?;
+    let mut whole =
+        read_document(file, &text)?.check(file, options, sealed.len() as u64, opened)?;
     whole.facts.read_as_before = read_as_before;
     Ok(whole)
+}
+
+fn read_sealed(file: &Path) -> Result<Vec<u8>, BackupError> {
+    let unreadable = |source| BackupError::Unreadable { path: file.to_owned(), source };
+    if std::fs::metadata(file).map_err(unreadable)?.len() > MAX_BYTES {
+        return Err(malformed(file, "it's too large to be a backup"));
+    }
+    std::fs::read(file).map_err(unreadable)
 }
 
 /// Decrypts a backup, trying each possible reading of the passphrase. Also returns whether a
@@ -405,8 +425,8 @@ pub fn read_any(bytes: &[u8], passphrase: &Secret) -> [Result<(), BackupError>; 
 impl From<BackupError> for UiError {
     fn from(error: BackupError) -> Self {
         let code = match &error {
-            BackupError::WeakPassphrase => {
-                return Self::value_refused(text!("passphrase.tooShort"));
+            BackupError::WeakPassphrase(_) => {
+                return Self::value_refused(text!("passphrase.weak"));
             }
             BackupError::UnclearPassphrase(_) => {
                 return Self::value_refused(text!("passphrase.unclear"));
@@ -436,6 +456,7 @@ impl From<BackupError> for UiError {
 mod tests {
     use std::fs;
 
+    use hearth_files::state::BACKUP_NOTES;
     use hearth_home::folder::DataFolder;
     use hearth_obol::change::{Change, SwitchStep};
     use hearth_settings::Settings;
@@ -444,7 +465,9 @@ mod tests {
 
     use super::*;
     use crate::cluster_member::ClusterMember;
-    use crate::{Creation, Keys, OldGeneration, PreviousCluster, create_cluster, plan_change};
+    use crate::{
+        Creation, Keys, OldGeneration, PreviousCluster, Replacement, create_cluster, plan_change,
+    };
 
     const PASSPHRASE: &str = "amber bridge candle meadow";
 
@@ -612,6 +635,46 @@ mod tests {
         );
     }
 
+    // Shows: own-backup
+    #[test]
+    fn test_only_counts_for_the_seat_and_the_key_shares_in_the_backup() {
+        let world = world();
+        world.back_up(PASSPHRASE).unwrap();
+        let facts = world.test(PASSPHRASE).unwrap();
+        let before_a_change = BackupFacts { lock_hash: LockHash::new([9; 32]), ..facts.clone() };
+        let other_cluster = self::world();
+
+        for (facts, folder, expected) in [
+            (
+                &facts,
+                &world.node.with_file_name("node3"),
+                NotOwnBackup::OtherOperator(facts.operator),
+            ),
+            (&before_a_change, &world.node, NotOwnBackup::OtherShares),
+            (&facts, &other_cluster.node, NotOwnBackup::Unrelated),
+            (&facts, &world.path("c"), NotOwnBackup::Unrelated),
+        ] {
+            assert_eq!(facts.record_test(folder), Err(expected));
+            assert!(!folder.join(BACKUP_NOTES).exists(), "{expected}");
+        }
+        let refusal = UiError::from(NotOwnBackup::OtherOperator(facts.operator));
+        assert!(refusal.remedy.contains("operator 3's backup"), "{refusal:?}");
+
+        facts.record_test(&world.node).unwrap();
+        let notes = BackupNotes::load(&world.node);
+        assert!(notes.made_ms == Some(7) && notes.tested_ms.is_some(), "{notes:?}");
+
+        let replacement = Replacement {
+            cluster: facts.lock_hash,
+            share: facts.operator.share(),
+            by: LockHash::new([9; 32]),
+            from: Epoch::new(9),
+            destroyed: false,
+        };
+        replacement.store(&world.node, &world.installation("state")).unwrap();
+        assert_eq!(facts.record_test(&world.node), Err(NotOwnBackup::OtherShares));
+    }
+
     // Shows: newer-backup
     #[test]
     fn restored_key_shares_wait_until_those_before_the_change_have_stopped() {
@@ -671,7 +734,9 @@ mod tests {
     #[test]
     fn backup_needs_its_passphrase_and_must_be_undamaged() {
         let world = world();
-        assert!(matches!(world.back_up("too short"), Err(BackupError::WeakPassphrase)));
+        for weak in ["too short", "aaaaaaaaaaaa", "\"123456789012\"\n"] {
+            assert!(matches!(world.back_up(weak), Err(BackupError::WeakPassphrase(_))), "{weak}");
+        }
         world.back_up(PASSPHRASE).unwrap();
         assert!(
             matches!(world.back_up(PASSPHRASE), Err(BackupError::Unwritable(_))),
@@ -735,6 +800,9 @@ mod tests {
             fs::write(world.path("b.hearthbackup"), seal(&document, first_line).unwrap()).unwrap();
             assert!(world.test(file).unwrap().read_as_before, "{file:?}");
         }
+
+        fs::write(world.path("b.hearthbackup"), seal(&document, "aaaaaaaaaaaa").unwrap()).unwrap();
+        assert!(world.test("aaaaaaaaaaaa").is_ok(), "an existing weak passphrase still works");
     }
 
     #[test]

@@ -172,6 +172,7 @@ impl KeysHandle {
     }
 
     /// Checks that a backup can be opened, without restoring it, and records when it was tested.
+    /// Fails if it isn't the backup of this cluster's key shares.
     pub async fn test_backup(
         &self,
         request: TestBackupRequest,
@@ -180,13 +181,12 @@ impl KeysHandle {
         let inner = Arc::clone(&self.0);
         let _busy = self.0.busy.lock().await;
         let path = absolute(&request.path)?;
-        let now_ms = clock::now().get();
         run_blocking(move || {
             let Inner { folder, verify, .. } = &*inner;
             let facts = test_backup(&path, &request.passphrase, verify, &mut progress.pass(1, 1))?;
-            // A backup of another cluster proves nothing about this one.
-            if inner.cluster.as_ref().is_none_or(|(cluster, _)| *cluster == facts.lock_hash) {
-                BackupNotes { tested_ms: Some(now_ms), ..BackupNotes::load(folder) }.save(folder);
+            // Without a cluster, there's nothing to record, and any backup may be tested.
+            if inner.cluster.is_some() {
+                facts.record_test(folder)?;
             }
             let left_behind = facts.lacks_of(hearth_home::folder::home_of(folder));
             Ok::<_, UiError>(backup_reply(&path, BackupFacts { left_behind, ..facts }))

@@ -21,7 +21,10 @@ impl BackupNotes {
     /// Reads the backup times that are stored in a folder. Both are `None` if the file is missing
     /// or damaged.
     pub fn load(folder: &Path) -> Self {
-        StateFile::new(folder, BACKUP_NOTES).load().unwrap_or_default()
+        let notes: Self = StateFile::new(folder, BACKUP_NOTES).load().unwrap_or_default();
+        // Versions up to 0.3.0 also recorded the test of another operator's backup. Without a
+        // backup of this folder, that's what the test may have been.
+        if notes.made_ms.is_none() { Self::default() } else { notes }
     }
 
     /// Stores the backup times in a folder. A failure is only logged, because all it causes is a
@@ -29,6 +32,23 @@ impl BackupNotes {
     pub fn save(self, folder: &Path) {
         if let Err(error) = StateFile::new(folder, BACKUP_NOTES).write(&self) {
             tracing::warn!(%error, "cannot store the backup time");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_test_only_counts_if_the_folder_has_a_backup() {
+        let folder = tempfile::tempdir().unwrap();
+        for (stored, tested_ms) in [
+            (r#"{"made_ms":null,"practised_ms":2}"#, None),
+            (r#"{"made_ms":1,"practised_ms":2}"#, Some(2)),
+        ] {
+            std::fs::write(folder.path().join(BACKUP_NOTES), stored).unwrap();
+            assert_eq!(BackupNotes::load(folder.path()).tested_ms, tested_ms, "{stored}");
         }
     }
 }

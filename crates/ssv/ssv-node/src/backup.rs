@@ -11,7 +11,9 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::keys::OperatorKeyFacts;
 use hearth_api::secret::Secret;
-use hearth_files::passphrase::{MIN_PASSPHRASE_CHARS, candidate_passphrases, normalize_for_backup};
+use hearth_files::passphrase::{
+    MIN_PASSPHRASE_CHARS, candidate_passphrases, check_strength, normalize_for_backup,
+};
 use hearth_files::write::create;
 use hearth_home::folder::LOCK;
 use hearth_home::{BackupNotes, Installation, LeftBehind, NodePart, channels_file, clock};
@@ -204,8 +206,8 @@ pub(crate) fn write(
 ) -> Result<(), OperatorError> {
     // Other SSV clients disagree on whether whitespace around a password counts.
     let password = password.trim();
-    if password.chars().count() < MIN_PASSPHRASE_CHARS {
-        return Err(refused(text!("ssvOperator.shortPassword", n = MIN_PASSPHRASE_CHARS)));
+    if check_strength(password).is_err() {
+        return Err(refused(text!("ssvOperator.weakPassword", n = MIN_PASSPHRASE_CHARS)));
     }
     let password = Password::new(password);
 
@@ -258,7 +260,9 @@ mod tests {
             (facts.backed_up_ms.is_some(), facts.tested_ms.is_some())
         };
 
-        assert!(back_up(&old, &here, &file, &"too short".into()).is_err());
+        for weak in ["too short", "aaaaaaaaaaaa"] {
+            assert!(back_up(&old, &here, &file, &weak.into()).is_err() && !file.exists(), "{weak}");
+        }
         assert_eq!(noted(&old), (false, false));
         let saved = Secret::from("amber bridge\ncandle meadow\n");
         back_up(&old, &here, &file, &saved).unwrap();

@@ -4,6 +4,7 @@
 //! take their limits from `strength.json`, and both are tested with its examples.
 
 use serde::Deserialize;
+use thiserror::Error;
 use zeroize::Zeroizing;
 
 use super::normalize;
@@ -14,11 +15,15 @@ pub const MIN_PASSPHRASE_CHARS: usize = 12;
 const RULES: &str = include_str!("strength.json");
 
 /// Why a new passphrase is too weak.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 pub enum Weakness {
     /// It has fewer than [`MIN_PASSPHRASE_CHARS`] characters.
+    #[error(
+        "the passphrase must be at least {MIN_PASSPHRASE_CHARS} characters long. Try four or five random words"
+    )]
     TooShort,
     /// It consists mostly of repeats and of runs such as `1234`.
+    #[error("the passphrase is too easy to guess. Try four or five random words")]
     Guessable,
 }
 
@@ -29,12 +34,12 @@ struct Rules {
     common_runs: Vec<String>,
 }
 
-/// Returns what's wrong with a new passphrase, if anything. This is a rough measure, which only
-/// catches the weakest passphrases.
-pub fn weakness(passphrase: &str) -> Option<Weakness> {
+/// Refuses a weak passphrase for a new file. Whatever writes the file calls this, so that it applies
+/// to every source. It's a rough measure, which only catches the weakest passphrases.
+pub fn check_strength(passphrase: &str) -> Result<(), Weakness> {
     let passphrase = normalize(passphrase);
     if passphrase.chars().count() < MIN_PASSPHRASE_CHARS {
-        return Some(Weakness::TooShort);
+        return Err(Weakness::TooShort);
     }
 
     let rules: Rules = serde_json::from_str(RULES).unwrap_or_default();
@@ -46,7 +51,7 @@ pub fn weakness(passphrase: &str) -> Option<Weakness> {
     let needed = rules.min_unpredictable_characters;
     let beginnings = (1..=characters.len()).filter_map(|length| characters.get(..length));
     let unpredictable = beginnings.filter(|typed| !ends_predictably(typed, &rules.common_runs));
-    if unpredictable.take(needed).count() < needed { Some(Weakness::Guessable) } else { None }
+    if unpredictable.take(needed).count() < needed { Err(Weakness::Guessable) } else { Ok(()) }
 }
 
 /// Whether the last character repeats earlier ones, or continues a common run.
@@ -82,7 +87,7 @@ mod tests {
             ("accepted", None),
         ] {
             for example in rules["examples"][group].as_array().unwrap() {
-                assert_eq!(weakness(example.as_str().unwrap()), expected, "{example}");
+                assert_eq!(check_strength(example.as_str().unwrap()).err(), expected, "{example}");
             }
         }
     }

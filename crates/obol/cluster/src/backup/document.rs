@@ -11,10 +11,12 @@ use hearth_home::{Installation, LeftBehind};
 use hearth_obol::cluster::UsableLock;
 use hearth_settings::{Settings, Testnet, portable};
 use hearth_signer::Progress;
-use hearth_signer::folder::{EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError};
+use hearth_signer::folder::{
+    EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError, LoadedShare,
+};
 use hearth_signer::identity::{self, IdentityError};
 use hearth_signer::keystore::Password;
-use hearth_types::{Networks, OperatorIndex};
+use hearth_types::{Networks, OperatorIndex, UnixMillis, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, Zeroizing};
 
@@ -92,6 +94,17 @@ pub(super) struct CheckedParts {
     keys: EncryptedKeystores,
 }
 
+impl CheckedParts {
+    /// Decrypts the key shares, and checks that the lock lists them as this operator's.
+    fn open(&self, opened: Opened<'_>) -> Result<Vec<LoadedShare>, BackupError> {
+        let mut proceed = true;
+        let progress = |keys: Progress| proceed &= opened(keys.done as u64, keys.total as u64);
+        let shares =
+            self.keys.open(&locked_validators(&self.lock), self.operator.share(), progress)?;
+        if proceed { Ok(shares) } else { Err(BackupError::Interrupted) }
+    }
+}
+
 /// A fully checked document. All its parts belong together.
 pub(super) struct CheckedDocument {
     pub(super) document: Document,
@@ -100,6 +113,14 @@ pub(super) struct CheckedDocument {
     pub(super) facts: BackupFacts,
     /// The text of the emergency sheet.
     pub(super) sheet: String,
+}
+
+/// The decrypted key shares of a backup.
+pub(crate) struct BackupShares {
+    pub(crate) lock: UsableLock,
+    pub(crate) shares: Vec<LoadedShare>,
+    /// When the backup was made, by its own computer's clock.
+    pub(crate) made: UnixMillis,
 }
 
 /// Reads the content of a backup from a cluster's folder. A running node may change some of these
@@ -177,19 +198,18 @@ impl Document {
         bytes: u64,
         opened: Opened<'_>,
     ) -> Result<CheckedDocument, BackupError> {
-        let CheckedParts { identity, lock, operator, keys } = self.check_parts(source, options)?;
+        let parts = self.check_parts(source, options)?;
+        parts.open(opened)?;
+        let CheckedParts { identity, lock, operator, keys } = parts;
 
-        let mut proceed = true;
-        let progress = |keys: Progress| proceed &= opened(keys.done as u64, keys.total as u64);
-        keys.check(&locked_validators(&lock), operator.share(), progress)?;
-        if !proceed {
-            return Err(BackupError::Interrupted);
-        }
-
+        let first_validator =
+            lock.validators().first().map(|keys| ValidatorPubkey::new(keys.group.to_bytes()));
         let facts = BackupFacts {
             name: lock.name().to_owned(),
             lock_hash: lock.lock_hash(),
             operator,
+            node_key: identity.public(),
+            first_validator,
             operators: lock.operators().len(),
             validators: lock.validators().len(),
             made_ms: self.made_ms,
@@ -202,11 +222,23 @@ impl Document {
         Ok(CheckedDocument { sheet, document: self, identity, keys, facts })
     }
 
+    /// Runs the same checks as [`Self::check`], and keeps the decrypted key shares.
+    pub(super) fn open_shares(
+        &self,
+        source: &Path,
+        options: &VerifyOptions,
+        opened: Opened<'_>,
+    ) -> Result<BackupShares, BackupError> {
+        let parts = self.check_parts(source, options)?;
+        let shares = parts.open(opened)?;
+        Ok(BackupShares { lock: parts.lock, shares, made: UnixMillis::new(self.made_ms) })
+    }
+
     /// Builds the emergency sheet, which explains how to exit the validators without Hearth.
     fn sheet(&self, lock: &UsableLock, options: &VerifyOptions) -> String {
         let mut validators = Vec::new();
         for (position, keys) in lock.validators().iter().enumerate() {
-            let pubkey = hearth_types::ValidatorPubkey::new(keys.group.to_bytes());
+            let pubkey = ValidatorPubkey::new(keys.group.to_bytes());
             let addresses = lock.lock().definition.addresses_of(position);
             validators.push((pubkey, addresses.map(|addresses| addresses.withdrawal.clone())));
         }

@@ -13,7 +13,8 @@ use rand::CryptoRng;
 use zeroize::Zeroizing;
 
 use super::load::{
-    KeystoreNumbers, LoadError, LockedValidator, ParsedKeystore, decrypt_all, parse_name, read_all,
+    KeystoreNumbers, LoadError, LoadedShare, LockedValidator, ParsedKeystore, decrypt_all,
+    parse_name, read_all,
 };
 use super::write::{WriteError, io_error_at, put_in_place, refuse_if_occupied};
 use super::{KeystoreFolder, Passwords, Progress};
@@ -73,13 +74,13 @@ impl EncryptedKeystores {
 
     /// Opens every keystore and checks that the cluster lock lists its key as a share with the
     /// index `own_share`. Takes as long as loading them.
-    pub fn check(
+    pub fn open(
         &self,
         validators: &[LockedValidator],
         own_share: ShareIndex,
         progress: impl FnMut(Progress),
-    ) -> Result<(), LoadError> {
-        decrypt_all(&self.0, validators, Some(own_share), progress).map(drop)
+    ) -> Result<Vec<LoadedShare>, LoadError> {
+        decrypt_all(&self.0, validators, Some(own_share), progress)
     }
 
     /// Writes the keystores to a folder, and the passwords where `to` specifies.

@@ -42,7 +42,7 @@ pub fn transfer(
 
     // A keystore that does not open here will not open in the copy, and the original may be deleted
     // by then.
-    keystores.check(validators, own, progress)?;
+    keystores.open(validators, own, progress)?;
 
     Ok(keystores.write_to(to, rng)?)
 }
