@@ -296,6 +296,10 @@ fn the_recorded_charon_folder_and_cluster_are_read() {
     for node in 0..4 {
         work.succeeds(&format!("cluster verify cluster/node{node}"), &[]);
     }
-    work.succeeds("keys combine --cluster-dir cluster --output-dir whole", &[]);
+    let password = recorded("passphrase.txt");
+    work.succeeds(
+        "keys combine --cluster-dir cluster --output-dir whole --yes --password-file",
+        &[password.to_str().unwrap()],
+    );
     assert!(fs::read_dir(work.path("whole")).unwrap().count() >= 2);
 }

@@ -81,10 +81,20 @@ impl WorkingFolder {
         }
         assert!(warnings.contains("Rocket Pool"), "{warnings}");
         assert!(
-            warnings.contains("keystores from") && warnings.contains("will be slashed"),
+            warnings.contains("taken from") && warnings.contains("you'll be slashed"),
             "{warnings}"
         );
         String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Combines the cluster in `c` into `keys`, and puts the password there for commands that split
+    /// the keys again.
+    fn combine(&self) -> String {
+        fs::write(self.path("password"), "violet tundra lantern quilt").unwrap();
+        let combined = self
+            .succeeds("combine --cluster-dir c --output-dir keys --password-file password --yes");
+        fs::rename(self.path("password"), self.path("keys/password.txt")).unwrap();
+        combined
     }
 
     fn cluster(&self, more: &str) -> String {

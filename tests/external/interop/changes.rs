@@ -142,10 +142,24 @@ impl Cluster {
         let locks: BTreeSet<_> =
             self.operators.iter().map(|operator| stated_lock_hash(&operator.folder)).collect();
         assert!(locks.len() == 1 && !locks.contains(&None), "{options:?}: {locks:?}");
+
+        // Hearth seals its passwords, so only an export has them in Charon's layout.
+        let exports = self.place.path().join(format!("exports{}", self.changes));
+        for (number, operator) in self.operators.iter().enumerate() {
+            let [from, to] = [&operator.folder, &exports.join(format!("node{number}"))]
+                .map(|folder| folder.display().to_string());
+            let exported = run(&["charon", "export", &to, "--data-dir", &from, "--yes"]);
+            assert!(exported.status.success(), "{options:?}: {}", output_text(&exported));
+        }
+        let password = self.place.path().join("password");
+        std::fs::write(&password, "violet tundra lantern quilt").expect("the folder is ours");
         for (name, program) in [("hearth", hearth()), ("charon", self.charon.clone())] {
             let keys = self.place.path().join(format!("{name}-keys{}", self.changes));
-            let mut combine = Command::new(program);
-            combine.args(["combine", "--cluster-dir"]).arg(&new).arg("--output-dir").arg(&keys);
+            let mut combine = Command::new(&program);
+            combine.args(["combine", "--cluster-dir"]).arg(&exports).arg("--output-dir").arg(&keys);
+            if program == hearth() {
+                combine.args(["--yes", "--password-file"]).arg(&password);
+            }
             let combined = combine.output().expect("it starts");
             let is_complete = combined.status.success() && keys.join("keystore-1.json").exists();
             assert!(is_complete, "{options:?}, {name}: {}", output_text(&combined));

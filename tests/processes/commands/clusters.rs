@@ -169,33 +169,49 @@ fn created_cluster_can_be_imported_exported_and_combined() {
         })
     };
     fs::write(work.path("last.json"), history(&first["public_shares"][3]).to_string()).unwrap();
-    let combined =
-        work.succeeds("combine --cluster-dir c --output-dir keys --slashing-protection last.json");
+    fs::write(work.path("password"), "aaaaaaaaaaaa\n").unwrap();
+    let back_up = "backup create 2.hearthbackup --data-dir c/node2 --passphrase-file";
+    let combine = "combine --cluster-dir c --backup 2.hearthbackup --passphrase-file words \
+                   --slashing-protection last.json --password-file password --output-dir keys";
+    work.refuses(&format!("{back_up} password"), "too easy to guess");
+    fs::write(work.path("words"), "amber bridge candle meadow").unwrap();
+    work.succeeds(&format!("{back_up} words"));
+    work.refuses(
+        "backup test 2.hearthbackup --passphrase-file words --data-dir c/node0",
+        "operator 3's backup",
+    );
+    assert!(!work.path("c/node0/backup-notes.json").exists());
+    fs::remove_dir_all(work.path("c/node2")).unwrap();
+
+    work.refuses(combine, "every operator has stopped");
+    let combine = format!("{combine} --yes");
+    work.refuses(&combine, "too easy to guess");
+    fs::write(work.path("password"), "violet tundra lantern quilt\n").unwrap();
+    let combined = work.succeeds(&combine);
     for part in [
-        "source epoch 3, target epoch 4, last block: slot 70, current histories: 1 (2 needed)",
+        "Combined the key shares of 3 operators into 2 full keys in keys.",
         "Import combined-slashing-protection.json",
     ] {
         assert!(combined.contains(part), "{combined}");
     }
+    assert!(listing(&work.path("keys"), 1).iter().all(|name| name.ends_with(".json")));
     let merged = fs::read(work.path("combined-slashing-protection.json")).unwrap();
-    assert_eq!(
-        serde_json::from_slice::<Value>(&merged).unwrap(),
-        history(&first["distributed_public_key"])
-    );
-    assert!(
-        combined.contains("Combined the key shares of 3 operators into 2 full keys in keys."),
-        "{combined}"
-    );
+    let merged: Value = serde_json::from_slice(&merged).unwrap();
+    let target = merged["data"][1]["signed_attestations"][0]["target_epoch"].as_str().unwrap();
+    assert!(target.parse::<u64>().unwrap() > 100_000, "Hoodi's current epoch: {merged}");
+    assert!(combined.contains(&format!("up to epoch {target} ")), "{combined}");
     let shown: Value = serde_json::from_str(&work.succeeds("cluster show --json c/node0")).unwrap();
     for validator in shown["validators"].as_array().unwrap() {
         assert!(combined.contains(validator["public_key"].as_str().unwrap()), "{combined}");
     }
-    work.refuses("combine --cluster-dir c --output-dir keys", "replace its keystores with --force");
-    fs::remove_dir_all(work.path("c/node2")).unwrap();
+    work.refuses(&combine, "so nothing was changed. Choose another folder");
+    work.refuses(&format!("{combine} --force"), "never replaces a keystore");
     work.refuses(
-        "combine --cluster-dir c --output-dir more",
+        "combine --cluster-dir c --output-dir more --password-file password --yes",
         "found only 2 of the 3 key shares needed for validator 1",
     );
+    // Like Charon's, the next command reads the password from the keystores' folder.
+    fs::copy(work.path("password"), work.path("keys/password.txt")).unwrap();
 
     // The combined keys can be split into a new cluster, in the same order.
     let command = format!(
@@ -367,7 +383,7 @@ fn folders_of_another_tool_are_verified_imported_and_combined() {
                 "{verified}"
             );
         }
-        let combined = work.succeeds("combine --cluster-dir c --output-dir keys");
+        let combined = work.combine();
         for validator in validators {
             assert!(
                 combined.contains(validator["distributed_public_key"].as_str().unwrap()),

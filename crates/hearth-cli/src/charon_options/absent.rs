@@ -80,9 +80,14 @@ pub(super) const ABSENT: &[(&[&str], &[&str], Answer)] = &[
             "keymanager-auth-tokens",
         ],
         Refused(
-            "the key shares are written to the validator_keys directory. Import them into the validator \
-             client from there",
+            "the key shares are written to the validator_keys directory. After a key ceremony, get them \
+             with their passwords from: hearth charon export FOLDER",
         ),
+    ),
+    (
+        &["combine"],
+        &["force"],
+        Refused("it never replaces a keystore. Choose an empty directory with --output-dir"),
     ),
     (
         &["dkg", "create"],
@@ -205,10 +210,11 @@ pub(super) const ABSENT: &[(&[&str], &[&str], Answer)] = &[
 ];
 
 /// The options in [`ABSENT`] that are flags, so the next word isn't their value.
-pub(super) const FLAGS: [&str; 14] = [
+pub(super) const FLAGS: [&str; 15] = [
     "allow-incomplete-keystores",
     "auto-p2pkey",
     "fetch-feerecipient-updates",
+    "force",
     "graffiti-disable-client-append",
     "otlp-insecure",
     "p2p-advertise-private-addresses",

@@ -77,10 +77,11 @@ enum Command {
     },
     /// Rebuild full validator keys from the operators' key shares.
     ///
-    /// This needs the directories of enough operators to meet the threshold, but no running node.
-    /// Anyone with the full keys can sign alone, so stop the whole cluster before you use them.
+    /// This needs the backups or Charon directories of enough operators to meet the threshold. Every
+    /// operator must stop their node first. The keys are encrypted with a password that you choose,
+    /// and their slashing protection file forbids everything up to the end of the next epoch.
     #[command(
-        after_help = "Example:\n  hearth keys combine --cluster-dir operators --output-dir validator_keys"
+        after_help = "Example:\n  hearth keys combine --backup maya.hearthbackup sam.hearthbackup zoe.hearthbackup --output-dir solo"
     )]
     Combine {
         #[command(flatten)]

@@ -1,11 +1,16 @@
 //! Turns a distributed validator back into an ordinary one: combines the key shares of a threshold
-//! of operators into the full validator keys, and merges their signing histories (slashing
-//! protection data) into one file.
+//! of operators into the full validator keys, and writes a signing history (slashing protection
+//! data) that forbids everything that the cluster may have signed.
+//!
+//! Invariants: The keys are only written with a password that the user chose, never without their
+//! history, and never in place of another file.
 
-mod coverage;
 mod destination;
+mod fence;
 mod history;
 mod sources;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,47 +19,62 @@ use std::path::{Path, PathBuf};
 use hearth_crypto::threshold::recombine_secret;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_files::names;
-use hearth_home::draft::{Draft, Unwritable};
+use hearth_files::passphrase::{Weakness, check_strength};
+use hearth_home::clock;
+use hearth_home::draft::{Draft, Occupied, Unwritable, create_synced, refuse_occupied};
+use hearth_home::folder::LOCK;
+use hearth_model::secret::Secret;
+use hearth_model::slashing::RecordReach;
 use hearth_obol::cluster::UsableLock;
-use hearth_signer::folder::{self, FOLDER_NAME, LoadError, LoadedShare, is_sealed, load};
-use hearth_signer::keystore::Cost;
-use hearth_types::{ShareIndex, Threshold, ValidatorPubkey};
+use hearth_signer::folder::{FOLDER_NAME, LoadError, LoadedShare, is_sealed, load};
+use hearth_signer::keystore::{self, Cost, Password};
+use hearth_types::{ShareIndex, Threshold, UnixMillis, ValidatorPubkey};
+use rayon::prelude::*;
 use thiserror::Error;
 
+use crate::backup::{BackupError, open_shares};
 use crate::cluster_member::locked_validators;
 use crate::verify::{ClusterFileError, VerifyOptions};
 use destination::{Destination, warn_if_apart};
-use history::Histories;
-pub use history::{CombinedHistory, HistoryFile, MergeError, ValidatorHistory};
-pub use sources::UnusableHistory;
+pub use fence::ClockBehind;
+use fence::Fence;
+pub use history::MergeError;
+use history::MergedHistory;
+pub use sources::{StillSigning, UnusableHistory};
 
-/// Input of [`combine`].
+/// Input of [`combine`], apart from the backups and the password.
 #[derive(Clone, Debug)]
 pub struct Combination {
-    /// A folder with one subfolder per operator, as `create cluster` writes it.
-    pub cluster: PathBuf,
-    /// Folder for the new keystores.
+    /// A folder with one subfolder per operator, in Charon's layout.
+    pub cluster: Option<PathBuf>,
+    /// Folder for the new keystores, which must be missing or empty.
     pub output: PathBuf,
-    /// The file for the combined signing history. By default it goes next to `output`, or in the
-    /// current directory if that fails.
+    /// The file for the combined signing history, which is extended if it exists. By default it
+    /// goes next to `output`, or in the current directory if that fails.
     pub output_history: Option<PathBuf>,
     /// Slashing protection files (EIP-3076) besides those in the operators' folders.
     pub histories: Vec<PathBuf>,
-    /// Whether to replace existing keystores. An existing signing history is only ever extended.
-    pub force: bool,
     /// Options for verifying the locks.
     pub verify: VerifyOptions,
+}
+
+/// One operator's encrypted backup.
+#[derive(Debug)]
+pub struct OperatorBackup {
+    pub file: PathBuf,
+    pub passphrase: Secret,
 }
 
 /// Result of [`combine`].
 #[derive(Debug)]
 pub struct Combined {
-    /// The validators' public keys, in the order of the lock. The keystores are numbered in the
-    /// same order.
-    pub validators: Vec<PublicKey>,
-    /// Operator folders that were used.
-    pub folders: Vec<PathBuf>,
-    pub history: CombinedHistory,
+    /// The validators' public keys with their watermarks in the history, in the order of the lock.
+    /// The keystores are numbered in the same order.
+    pub validators: Vec<(PublicKey, RecordReach)>,
+    /// Number of operators whose key shares were used.
+    pub operators: usize,
+    /// The slashing protection file (EIP-3076).
+    pub history: PathBuf,
     /// Warnings to show the user.
     pub warnings: Vec<String>,
 }
@@ -68,9 +88,26 @@ pub enum CombineError {
     /// There is no operator folder.
     #[error("{} contains no operator folder (one with cluster-lock.json and validator_keys)", .0.display())]
     NoOperators(PathBuf),
-    /// The folders belong to different clusters.
-    #[error("{} and {} belong to different clusters. Keep only the folders of one cluster", first.display(), second.display())]
+    /// Two folders or backups have different locks.
+    #[error(
+        "{} and {} belong to different clusters, or one of them is from before a change of the cluster. Only \
+         use those with the current key shares", first.display(), second.display()
+    )]
     OtherCluster { first: PathBuf, second: PathBuf },
+    /// A backup doesn't open.
+    #[error("{}: {source}", path.display())]
+    Backup { path: PathBuf, source: Box<BackupError> },
+    /// The password for the full keys is too weak.
+    #[error("cannot protect the full keys: {0}")]
+    WeakPassword(#[from] Weakness),
+    /// Validator clients would read the password in different ways.
+    #[error(
+        "the password for the full keys must be a single line, without control characters or spaces around it"
+    )]
+    UnportablePassword,
+    /// The current epoch can't be told.
+    #[error(transparent)]
+    Clock(#[from] ClockBehind),
     /// A cluster lock is not usable.
     #[error(transparent)]
     Lock(#[from] ClusterFileError),
@@ -80,13 +117,13 @@ pub enum CombineError {
     /// The keystore passwords are sealed: encrypted with a key that stays on the operator's
     /// computer.
     #[error(
-        "the passwords in {} are encrypted for that operator's computer. Export the folder there first with \
-         `hearth charon export`", .0.display()
+        "the passwords in {} are encrypted for that operator's computer. Pass their backup with --backup FILE \
+         instead", .0.display()
     )]
     Sealed(PathBuf),
     /// There are fewer key shares than the threshold.
     #[error(
-        "found only {have} of the {need} key shares needed for validator {}. Add more operators' folders", .number + 1
+        "found only {have} of the {need} key shares needed for validator {}. Add more operators' backups or folders", .number + 1
     )]
     TooFew {
         /// Number of the validator in the lock, from zero.
@@ -103,103 +140,177 @@ pub enum CombineError {
         number: usize,
     },
     /// The output folder is not empty.
-    #[error("{0}, or replace its keystores with --force")]
-    Occupied(hearth_home::draft::Occupied),
-    /// The output folder contains the key shares of a node.
-    #[error("{} contains a node's key shares (next to cluster-lock.json). Choose another folder", .0.display())]
-    Shares(PathBuf),
+    #[error(transparent)]
+    Occupied(#[from] Occupied),
     /// The signing histories cannot be merged.
     #[error(transparent)]
     History(#[from] MergeError),
     /// The caller stopped the command.
     #[error("stopped; nothing was written")]
     Interrupted,
-    /// The keystores cannot be written.
-    #[error(transparent)]
-    Write(#[from] folder::WriteError),
-    /// A folder cannot be created or moved.
+    /// A file or folder cannot be written.
     #[error(transparent)]
     Unwritable(#[from] Unwritable),
 }
 
-/// Combines the keys. Writes a keystore for each validator, and one signing history for all of
-/// them.
+impl Combination {
+    /// Checks the paths, so that a caller can report a mistake before it asks for any secret.
+    pub fn check(&self) -> Result<(), CombineError> {
+        self.places().map(drop)
+    }
+
+    /// The operators' folders, and the place for the history.
+    fn places(&self) -> Result<(Vec<PathBuf>, Destination), CombineError> {
+        refuse_occupied(&self.output)?;
+        let working_folder = std::env::current_dir().ok();
+        let destination = Destination::new(
+            &self.output,
+            self.output_history.as_deref(),
+            working_folder.as_deref(),
+        )?;
+        let folders = self.cluster.as_deref().map(operators).transpose()?;
+        Ok((folders.unwrap_or_default(), destination))
+    }
+}
+
+/// Combines the keys. Writes a keystore for each validator, all with the same `password`, and one
+/// signing history. That history only protects the keys if every operator has stopped by now.
 ///
 /// `progress` receives the number of keystores processed and the total, and returns `false` to
 /// cancel. Blocks for about 0.06 s of one core per keystore. Must not be called from a task of an
 /// async runtime.
 pub fn combine(
     combination: &Combination,
+    backups: &[OperatorBackup],
+    password: &Secret,
     progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Result<Combined, CombineError> {
-    let Combination { cluster, output, output_history, histories: named, force, verify: options } =
-        combination;
+    let Combination { output, histories: named, verify: options, .. } = combination;
+    let password = keystore_password(password)?;
+    let (folders, destination) = combination.places()?;
 
-    // A folder next to a cluster lock may hold a node's key shares, which must not be replaced.
-    if output.parent().is_some_and(|above| above.join("cluster-lock.json").exists()) {
-        return Err(CombineError::Shares(output.clone()));
-    }
-    if !force {
-        hearth_home::draft::refuse_occupied(output).map_err(CombineError::Occupied)?;
-    }
-    let working_folder = std::env::current_dir().ok();
-    let destination =
-        Destination::new(output, output_history.as_deref(), working_folder.as_deref())?;
+    // There's one pass over the validators for each folder and backup, and one more for writing.
+    let sources = (folders.len() + backups.len()) as u64;
+    let mut in_pass = |pass: u64, done: u64, validators: u64| {
+        progress(pass * validators + done, (sources + 1) * validators)
+    };
 
-    let folders = operators(cluster)?;
-    let (lock, mut warnings) = common_lock(&folders, options)?;
-    let validators = lock.validators().len() as u64;
-    // Per validator, one keystore is decrypted for each operator, and one more is written.
-    let total = validators * (folders.len() as u64 + 1);
-
-    // Decrypt every operator's key shares.
-    let locked = locked_validators(&lock);
-    let mut shares: BTreeMap<ValidatorPubkey, BTreeMap<ShareIndex, SecretKey>> = BTreeMap::new();
-    let mut holders = Vec::new();
-    for (before, folder) in (0_u64..).zip(&folders) {
-        let keys = folder.join(FOLDER_NAME);
-        if is_sealed(&keys) {
-            return Err(CombineError::Sealed(keys));
-        }
-
-        let mut proceed = true;
-        let loaded = load(&keys, &locked, |opened| {
-            proceed &= progress(before * validators + opened.done as u64, total);
-        })?;
-        if !proceed {
-            return Err(CombineError::Interrupted);
-        }
-
-        // The folder's signing history is credited to an operator only if all its shares are
-        // theirs.
-        let operator = loaded.first().map(|first| first.share);
-        let operator = operator.filter(|share| loaded.iter().all(|other| other.share == *share));
-        holders.push((folder.as_path(), operator));
-        for LoadedShare { validator, share, secret, .. } in loaded {
-            shares.entry(validator).or_default().insert(share, secret);
-        }
-    }
-
+    let OpenedShares { lock, shares, newest_backup, mut warnings } =
+        open_all(&folders, backups, options, &mut in_pass)?;
     let secrets = recombine(&lock, &shares)?;
+    let operators = shares.values().map(BTreeMap::len).max().unwrap_or_default();
     drop(shares);
 
     let networks = options.networks();
     let network = networks.by_fork_version(lock.fork_version());
-    let histories = Histories::read(&lock, network, &holders, named, &mut warnings)?;
+    let fence = match network {
+        Some(network) => Fence::at(network, clock::now(), newest_backup)?,
+        None => None,
+    };
+    let merged = MergedHistory::read(&lock, network, fence, &folders, named, &mut warnings)?;
 
-    let written = |done| progress(validators * folders.len() as u64 + done, total);
-    let draft = encrypt(output, &secrets, written)?;
+    let draft = Draft::for_folder(output)?;
+    let keystores = draft.create_subfolder(FOLDER_NAME)?;
+    let written = |done| in_pass(sources, done, secrets.len() as u64);
+    write_keystores(&keystores, &secrets, &password, written)?;
     // Write the history before publishing the keystores, so that a crash can't leave keys without
     // it.
-    let stored = destination.write(|path| histories.write(path, network), &mut warnings)?;
-    publish(draft, output, *force)?;
+    let (history, reaches) =
+        destination.write(|path| merged.write(path, network), &mut warnings)?;
+    // The empty name means that no particular file has to be moved last.
+    draft.publish_folder(&keystores, output, "")?;
 
-    let history = histories.summary(stored, &lock, network, &mut warnings);
-    if let HistoryFile::At(path) = &history.file {
-        warnings.extend(warn_if_apart(path, output));
+    warnings.extend(warn_if_apart(&history, output));
+    let validators = lock.validators().iter().map(|keys| {
+        let reach = reaches.get(&ValidatorPubkey::new(keys.group.to_bytes()));
+        (keys.group, reach.copied().unwrap_or_default())
+    });
+    Ok(Combined { validators: validators.collect(), operators, history, warnings })
+}
+
+/// Checks the password for the full keys. Like a validator client, it ignores the line break at the
+/// end of a file.
+fn keystore_password(chosen: &Secret) -> Result<Password, CombineError> {
+    let text = chosen.reveal().trim_end_matches(['\r', '\n']);
+    check_strength(text)?;
+    if text != text.trim() || text.contains(char::is_control) {
+        return Err(CombineError::UnportablePassword);
     }
-    let validators = lock.validators().iter().map(|keys| keys.group).collect();
-    Ok(Combined { validators, folders, history, warnings })
+    Ok(Password::new(text))
+}
+
+/// The decrypted key shares of one cluster.
+struct OpenedShares {
+    lock: UsableLock,
+    shares: BTreeMap<ValidatorPubkey, BTreeMap<ShareIndex, SecretKey>>,
+    /// When the newest of the backups was made.
+    newest_backup: Option<UnixMillis>,
+    warnings: Vec<String>,
+}
+
+/// Decrypts the key shares in all folders and backups. `progress` receives the position of the
+/// folder or backup, and how many of its key shares are open, out of how many.
+fn open_all(
+    folders: &[PathBuf],
+    backups: &[OperatorBackup],
+    options: &VerifyOptions,
+    progress: &mut dyn FnMut(u64, u64, u64) -> bool,
+) -> Result<OpenedShares, CombineError> {
+    let mut common = common_lock(folders, options)?;
+    let mut loaded = Vec::new();
+    if let Some(CommonLock { lock, .. }) = &common {
+        for (position, folder) in (0..).zip(folders) {
+            loaded
+                .extend(open_folder(folder, lock, |done, total| progress(position, done, total))?);
+        }
+    }
+
+    let mut newest_backup = None;
+    for (position, OperatorBackup { file, passphrase }) in (folders.len() as u64..).zip(backups) {
+        let mut opened = |done, total| progress(position, done, total);
+        let backup = open_shares(file, passphrase, options, &mut opened).map_err(|source| {
+            CombineError::Backup { path: file.clone(), source: Box::new(source) }
+        })?;
+
+        let lock_hash = backup.lock.lock_hash();
+        let CommonLock { first, lock, .. } = common.get_or_insert(CommonLock {
+            first: file,
+            lock: backup.lock,
+            warnings: Vec::new(),
+        });
+        if lock.lock_hash() != lock_hash {
+            let first = first.to_path_buf();
+            return Err(CombineError::OtherCluster { first, second: file.clone() });
+        }
+        loaded.extend(backup.shares);
+        newest_backup = newest_backup.max(Some(backup.made));
+    }
+
+    let mut shares: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+    for LoadedShare { validator, share, secret, .. } in loaded {
+        shares.entry(validator).or_default().insert(share, secret);
+    }
+    let CommonLock { lock, warnings, .. } =
+        common.ok_or_else(|| CombineError::NoOperators(PathBuf::new()))?;
+    Ok(OpenedShares { lock, shares, newest_backup, warnings })
+}
+
+/// Decrypts the key shares in an operator's folder.
+fn open_folder(
+    folder: &Path,
+    lock: &UsableLock,
+    mut progress: impl FnMut(u64, u64) -> bool,
+) -> Result<Vec<LoadedShare>, CombineError> {
+    let keys = folder.join(FOLDER_NAME);
+    if is_sealed(&keys) {
+        return Err(CombineError::Sealed(keys));
+    }
+
+    let mut proceed = true;
+    let loaded = load(&keys, &locked_validators(lock), |opened| {
+        proceed &= progress(opened.done as u64, opened.total as u64);
+    })?;
+    if proceed { Ok(loaded) } else { Err(CombineError::Interrupted) }
 }
 
 /// Finds the operator folders in `cluster`, sorted.
@@ -212,10 +323,7 @@ fn operators(cluster: &Path) -> Result<Vec<PathBuf>, CombineError> {
         // Skip trash folders, but not those named like copies: `charon (1)` may belong to another
         // operator.
         let is_there = !names::is_trash(&entry.file_name().to_string_lossy());
-        if is_there
-            && folder.join("cluster-lock.json").is_file()
-            && folder.join(FOLDER_NAME).is_dir()
-        {
+        if is_there && folder.join(LOCK).is_file() && folder.join(FOLDER_NAME).is_dir() {
             folders.push(folder);
         }
     }
@@ -228,47 +336,44 @@ fn operators(cluster: &Path) -> Result<Vec<PathBuf>, CombineError> {
     }
 }
 
-/// Verifies the folders' locks and returns the first one, with any warnings. Locks of different
-/// clusters are an error, or only a warning with `no_verify`.
-fn common_lock(
-    folders: &[PathBuf],
+/// The lock that all folders and backups must have.
+struct CommonLock<'a> {
+    /// The folder or backup that it was read from.
+    first: &'a Path,
+    lock: UsableLock,
+    warnings: Vec<String>,
+}
+
+/// Verifies the folders' locks and returns the first one. Locks of different clusters are an error,
+/// or only a warning with `no_verify`.
+fn common_lock<'a>(
+    folders: &'a [PathBuf],
     options: &VerifyOptions,
-) -> Result<(UsableLock, Vec<String>), CombineError> {
-    // The first folder, its lock, and the warnings so far.
-    let mut common: Option<(&PathBuf, UsableLock, Vec<String>)> = None;
-    for folder in folders {
-        // Usually all folders have an identical file, which only needs to be verified once.
-        if common.as_ref().is_some_and(|(first, ..)| same_lock(first, folder)) {
+) -> Result<Option<CommonLock<'a>>, CombineError> {
+    let Some((first, others)) = folders.split_first() else { return Ok(None) };
+    let (lock, mut warnings) = options.usable_lock(&first.join(LOCK))?;
+
+    // Usually all folders have an identical file, which only needs to be verified once.
+    for folder in others.iter().filter(|folder| !same_lock(first, folder)) {
+        let (other, other_warnings) = options.usable_lock(&folder.join(LOCK))?;
+        if other.lock_hash() == lock.lock_hash() {
             continue;
         }
-
-        let (lock, mut warnings) = options.usable_lock(&folder.join("cluster-lock.json"))?;
-        common = Some(match common {
-            None => (folder, lock, warnings),
-            Some((first, known, heard)) if known.lock_hash() == lock.lock_hash() => {
-                (first, known, heard)
-            }
-            Some((first, known, heard)) if options.no_verify => {
-                let other =
-                    format!("{} has another lock than {}", folder.display(), first.display());
-                warnings.splice(0..0, heard.into_iter().chain([other]));
-                (first, known, warnings)
-            }
-            Some((first, ..)) => {
-                let first = first.clone();
-                let second = folder.clone();
-                return Err(CombineError::OtherCluster { first, second });
-            }
-        });
+        if !options.no_verify {
+            return Err(CombineError::OtherCluster {
+                first: first.clone(),
+                second: folder.clone(),
+            });
+        }
+        warnings.push(format!("{} has another lock than {}", folder.display(), first.display()));
+        warnings.extend(other_warnings);
     }
-
-    let (_, lock, warnings) = common.ok_or_else(|| CombineError::NoOperators(PathBuf::new()))?;
-    Ok((lock, warnings))
+    Ok(Some(CommonLock { first, lock, warnings }))
 }
 
 /// Whether the two folders have byte-identical lock files.
 fn same_lock(first: &Path, second: &Path) -> bool {
-    let [first, second] = [first, second].map(|folder| folder.join("cluster-lock.json"));
+    let [first, second] = [first, second].map(|folder| folder.join(LOCK));
     let size = |path: &Path| fs::metadata(path).map(|metadata| metadata.len()).ok();
     size(&first) == size(&second)
         && matches!((fs::read(first), fs::read(second)), (Ok(a), Ok(b)) if a == b)
@@ -297,167 +402,23 @@ fn recombine(
     lock.validators().iter().enumerate().map(combined).collect()
 }
 
-/// Encrypts the keys into keystores in a draft: a temporary folder that [`publish`] moves to
-/// `output`.
-fn encrypt(
-    output: &Path,
+/// Encrypts the keys into `keystore-0.json`, `keystore-1.json`, … in `folder`, using all cores.
+fn write_keystores(
+    folder: &Path,
     secrets: &[SecretKey],
+    password: &Password,
     mut progress: impl FnMut(u64) -> bool,
-) -> Result<Draft, CombineError> {
-    let draft = Draft::for_folder(output)?;
-    let made = draft.path().join(FOLDER_NAME);
-    let mut proceed = true;
-    folder::write(&made, secrets, Cost::Standard, &mut rand::rng(), |written| {
-        proceed &= progress(written.done as u64);
-    })?;
-    if proceed { Ok(draft) } else { Err(CombineError::Interrupted) }
-}
+) -> Result<(), CombineError> {
+    let encrypt = |secret| keystore::encrypt(secret, password, Cost::Standard, &mut rand::rng());
+    let batches = secrets.chunks(rayon::current_num_threads());
+    let keystores = batches.flat_map(|batch| batch.par_iter().map(encrypt).collect::<Vec<_>>());
 
-/// Moves the finished keystores to `output`. With `force`, they replace any that are already there.
-fn publish(draft: Draft, output: &Path, force: bool) -> Result<(), CombineError> {
-    let made = draft.path().join(FOLDER_NAME);
-    if !force || !output.is_dir() {
-        // The empty name means that no particular file has to be moved last.
-        return Ok(draft.publish_folder(&made, output, "")?);
-    }
-
-    // The old keystores are removed after the new ones are complete and on disk. Other files stay.
-    let is_keystore = |name: &str| {
-        name.starts_with("keystore-") && (name.ends_with(".json") || name.ends_with(".txt"))
-    };
-    Ok(draft.replace(&made, output, is_keystore)?)
-}
-
-#[cfg(test)]
-mod tests {
-    use hearth_settings::Settings;
-    use hearth_signer::keystore::{Keystore, Password};
-    use hearth_types::ForkVersion;
-
-    use super::*;
-    use crate::{Creation, Keys, create_cluster};
-
-    const FORK: ForkVersion = ForkVersion::new([0, 0xde, 0x30, 1]);
-
-    fn keys(seeds: [u8; 2]) -> Vec<SecretKey> {
-        seeds.map(|seed| SecretKey::from_bytes(&[seed; 32]).unwrap()).into()
-    }
-
-    /// Creates a cluster of four operators with two known validator keys.
-    fn cluster(folder: &Path) -> Vec<PathBuf> {
-        let creation = Creation::for_tests(folder, 4, FORK);
-        create_cluster(&creation, Keys::Split(keys([1, 2])), &mut |_, _| true).unwrap().folders
-    }
-
-    fn combination(home: &Path) -> Combination {
-        let testnet = Settings::load(&home.join("c/node3")).unwrap().testnet;
-        Combination {
-            cluster: home.join("c"),
-            output: home.join("keys"),
-            output_history: None,
-            histories: Vec::new(),
-            force: false,
-            verify: VerifyOptions { testnet, ..VerifyOptions::default() },
+    for (number, json) in (0..).zip(keystores) {
+        let json = json.map_err(|_| CombineError::UnportablePassword)?;
+        create_synced(&folder.join(format!("keystore-{number}.json")), json.as_bytes(), 0o600)?;
+        if !progress(number + 1) {
+            return Err(CombineError::Interrupted);
         }
     }
-
-    fn stored(folder: &Path, number: usize) -> [u8; 32] {
-        let read =
-            |ending: &str| fs::read(folder.join(format!("keystore-{number}.{ending}"))).unwrap();
-        let password = Password::new(&String::from_utf8(read("txt")).unwrap());
-        *Keystore::parse(&read("json")).unwrap().decrypt(&password).unwrap().to_bytes()
-    }
-
-    #[test]
-    fn three_of_four_operators_can_restore_the_split_keys() {
-        let home = tempfile::tempdir().unwrap();
-        let folders = cluster(&home.path().join("c"));
-        fs::remove_dir_all(&folders[1]).unwrap();
-        // Folder names and other folders do not matter.
-        fs::rename(&folders[0], home.path().join("c/zoe")).unwrap();
-        fs::create_dir(home.path().join("c/notes")).unwrap();
-        let mut heard = Vec::new();
-        let combined = combine(&combination(home.path()), &mut |done, total| {
-            heard.push((done, total));
-            true
-        });
-        let combined = combined.unwrap();
-        assert_eq!(heard, (1..=8).map(|done| (done, 8)).collect::<Vec<_>>());
-        assert_eq!((combined.validators.len(), combined.folders.len()), (2, 3));
-        for (number, key) in keys([1, 2]).iter().enumerate() {
-            assert_eq!(stored(&home.path().join("keys"), number), *key.to_bytes(), "{number}");
-        }
-
-        fs::remove_dir_all(home.path().join("c/zoe")).unwrap();
-        let force = Combination { force: true, ..combination(home.path()) };
-        let few = combine(&force, &mut |_, _| true).unwrap_err();
-        assert!(matches!(few, CombineError::TooFew { number: 0, have: 2, .. }), "{few}");
-        assert_eq!(stored(&home.path().join("keys"), 0), [1; 32], "nothing was replaced");
-    }
-
-    #[test]
-    fn existing_keystores_are_replaced_only_with_force() {
-        let home = tempfile::tempdir().unwrap();
-        cluster(&home.path().join("c"));
-        let output = home.path().join("keys");
-        fs::create_dir(&output).unwrap();
-        fs::write(output.join("keystore-7.json"), "old").unwrap();
-        fs::write(output.join("notes.txt"), "mine").unwrap();
-        let refused = combine(&combination(home.path()), &mut |_, _| true).unwrap_err();
-        assert!(matches!(refused, CombineError::Occupied(_)), "{refused}");
-
-        let force = Combination { force: true, ..combination(home.path()) };
-        combine(&force, &mut |_, _| true).unwrap();
-        assert!(!output.join("keystore-7.json").exists());
-        assert_eq!(fs::read(output.join("notes.txt")).unwrap(), b"mine");
-        assert_eq!(stored(&output, 1), [2; 32]);
-        let left: Vec<_> =
-            fs::read_dir(home.path()).unwrap().map(|e| e.unwrap().file_name()).collect();
-        assert_eq!(left.len(), 2, "no draft is left: {left:?}");
-    }
-
-    #[test]
-    fn mixed_and_damaged_folders_are_named_in_the_error() {
-        let home = tempfile::tempdir().unwrap();
-        let folders = cluster(&home.path().join("c"));
-        let others = cluster(&home.path().join("d"));
-        fs::rename(&others[0], home.path().join("c/other")).unwrap();
-        let mixed = combine(&combination(home.path()), &mut |_, _| true).unwrap_err();
-        assert!(
-            matches!(&mixed, CombineError::OtherCluster { second, .. } if second.ends_with("other"))
-        );
-        fs::remove_dir_all(home.path().join("c/other")).unwrap();
-
-        let password = Path::new("node2").join("validator_keys").join("keystore-insecure-1.txt");
-        fs::remove_file(home.path().join("c").join(&password)).unwrap();
-        let damaged = combine(&combination(home.path()), &mut |_, _| true).unwrap_err();
-        assert!(
-            damaged.to_string().contains(&format!("{} is missing", password.display())),
-            "{damaged}"
-        );
-
-        let empty =
-            Combination { cluster: home.path().join("d/node1"), ..combination(home.path()) };
-        assert!(matches!(combine(&empty, &mut |_, _| true), Err(CombineError::NoOperators(_))));
-        assert!(!home.path().join("keys").exists());
-
-        let shares = Combination {
-            output: folders[0].join("validator_keys"),
-            force: true,
-            ..combination(home.path())
-        };
-        assert!(matches!(combine(&shares, &mut |_, _| true), Err(CombineError::Shares(_))));
-        assert!(folders[0].join("validator_keys/keystore-insecure-0.json").exists());
-    }
-
-    #[test]
-    fn stopped_command_leaves_no_files() {
-        let home = tempfile::tempdir().unwrap();
-        cluster(&home.path().join("c"));
-        for stop_at in [1, 5, 9] {
-            let stopped = combine(&combination(home.path()), &mut |done, _| done < stop_at);
-            assert!(matches!(stopped, Err(CombineError::Interrupted)), "{stop_at}: {stopped:?}");
-        }
-        assert_eq!(fs::read_dir(home.path()).unwrap().count(), 1);
-    }
+    Ok(())
 }

@@ -10,7 +10,8 @@
 //! plan                   cluster definitions, the input of a key ceremony (DKG)
 //! create                 a whole cluster from one trusted computer
 //! keys                   reading the keystores of existing validators
-//! combine                turning key shares and their histories back into validator keys
+//! removal                taking those keys out of the validator client that has run them
+//! combine                turning key shares or their backups back into validator keys
 //! verify, check, show    verifying and displaying cluster files
 //! cluster_folder         opening the folder of a cluster: node key, cluster lock, key shares
 //! cluster_member         everything that makes a node a member of its cluster
@@ -41,9 +42,8 @@
 //! All functions block. This crate has no async runtime and no connections to other operators.
 //!
 //! Invariants: Commands that create a folder don't overwrite existing files, with two exceptions.
-//! `combine` extends its signing history, and replaces keystores if forced to. `import` can replace
-//! key shares whose passwords this computer can no longer open. An interrupted command leaves
-//! nothing behind.
+//! `combine` extends its signing history, and `import` can replace its own key shares if this
+//! computer can no longer open their passwords. An interrupted command leaves nothing behind.
 
 mod activation;
 mod backup;
@@ -75,6 +75,7 @@ mod old_history;
 mod old_shares;
 mod plan;
 mod registrations;
+pub mod removal;
 mod report;
 mod shared_stake;
 mod show;
@@ -86,8 +87,8 @@ pub use activation::{ExpectedStart, QueueState};
 #[doc(hidden)]
 pub use backup::read_any as read_any_backup;
 pub use backup::{
-    BackupError, BackupFacts, Restored, back_up, check_key_files, has_usable_keys, restore,
-    test_backup,
+    BackupError, BackupFacts, NotOwnBackup, Restored, back_up, check_key_files, has_usable_keys,
+    restore, test_backup,
 };
 pub use change::{
     Change, ChangeError, ChangeMember, ChangePlan, ChangeRefusal, NewValidators, Participant,
@@ -98,8 +99,8 @@ pub use check::{FileCheck, verify_file, verify_folder};
 pub use cluster_folder::OpenClusterError;
 pub use cluster_member::{ClusterMember, ClusterMemberError};
 pub use combine::{
-    Combination, CombineError, Combined, CombinedHistory, HistoryFile, MergeError, UnusableHistory,
-    ValidatorHistory, combine,
+    ClockBehind, Combination, CombineError, Combined, MergeError, OperatorBackup, StillSigning,
+    UnusableHistory, combine,
 };
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
@@ -125,7 +126,7 @@ pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};
 pub use keys::{
     ExistingKeys, KeyOrder, KeysError, ListedKeys, history_near, keystore_places, list_keys,
-    read_chosen_keys, read_keys, read_keys_with, remaining_keys, removal_warning,
+    read_chosen_keys, read_keys, read_keys_with, removal_warning,
 };
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_history::OldHistory;

@@ -81,13 +81,6 @@ impl Calendar {
     }
 }
 
-/// If a history whose last attestation targets `epoch` may be an old copy, returns when that epoch
-/// began.
-pub fn stale_since(network: &Network, epoch: Epoch, now: UnixMillis) -> Option<UnixMillis> {
-    let calendar = Calendar::from_network(network)?;
-    calendar.is_old(epoch, now).then(|| calendar.start_of(epoch))
-}
-
 impl Coverage {
     /// Finds the last attestation of each of `validators`. `history` must identify them by their
     /// own public keys, not by those of key shares.

@@ -28,7 +28,7 @@ mod sources;
 mod stopped;
 
 pub use cluster_keys::ClusterKeys;
-pub use coverage::{Coverage, stale_since};
+pub use coverage::Coverage;
 pub use error::{SlashingDataError, check_chain};
 pub use interchange::{
     HistoryToImport, Horizon, check_not_in_future, import_horizon, network_import_horizon, read,

@@ -23,7 +23,11 @@ fn key_shares_are_exchanged_with_the_package_of_ssv_network() {
     let cluster =
         "create cluster --cluster-dir cluster --network hoodi --num-validators 2 --insecure-keys";
     run_hearth(place.path(), &format!("{cluster} {addresses}"));
-    run_hearth(place.path(), "combine --cluster-dir cluster --output-dir keys");
+    let password = place.path().join("password");
+    std::fs::write(&password, "violet tundra lantern quilt").unwrap();
+    let combine = "combine --cluster-dir cluster --output-dir keys --yes --password-file password";
+    run_hearth(place.path(), combine);
+    std::fs::copy(password, place.path().join("keys/keystore-0.txt")).unwrap();
     for count in [4, 13] {
         exchange(place.path(), &package, count);
     }

@@ -27,7 +27,12 @@ pub(super) fn restore_the_full_keys(life: &mut Life) {
             life.ask(operator, &format!("charon export {exports}/{operator} --yes {network}"));
         assert!(told.starts_with("exit status: 0"), "{told}");
     }
-    let line = format!("combine --cluster-dir {exports} --output-dir {keys} {network}");
+    let password = life.folder.path().join("solo-password");
+    std::fs::write(&password, "violet tundra lantern quilt\n").expect("the folder is ours");
+    let line = format!(
+        "combine --cluster-dir {exports} --output-dir {keys} {network} --yes --password-file {}",
+        password.display()
+    );
     let combined = run(&Vec::from_iter(line.split(' ')));
     life.row("hearth combine", combined.status.success(), &output_text(&combined));
 
@@ -35,7 +40,7 @@ pub(super) fn restore_the_full_keys(life: &mut Life) {
     for number in 0..life.keys.len() {
         let keystore = format!("solo/keys/keystore-{number}");
         let import =
-            format!("--keystore {keystore}.json --reuse-password --password-file {keystore}.txt");
+            format!("--keystore {keystore}.json --reuse-password --password-file solo-password");
         life.chain.output(&format!("lighthouse account validator import {import} {place}"));
     }
     life.chain

@@ -1,30 +1,43 @@
 //! `hearth keys combine`: rebuilds full validator keys from the operators' key shares.
 //!
-//! It also merges the operators' signing histories into a slashing protection file for the full
-//! keys.
+//! It also writes a slashing protection file for the full keys.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use anyhow::{Context as _, ensure};
 use clap::Args;
-use hearth_cluster::{Combination, HistoryFile, ValidatorHistory, combine};
+use hearth_api::slashing::RecordReach;
+use hearth_cluster::{Combination, OperatorBackup, combine};
+use hearth_home::clock;
 
+use crate::commands::charon::transfer::confirm;
 use crate::given::path;
-use crate::output;
 use crate::progress::work;
 use crate::sudo::warn_after_sudo;
 use crate::verify_options::VerifyArguments;
+use crate::{new_passphrase, output, secret};
 
 /// Options of `hearth keys combine`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Directory with one subdirectory per operator, each containing cluster-lock.json and
-    /// validator_keys.
-    #[arg(long, default_value = "./", value_name = "DIR", value_parser = path())]
-    cluster_dir: PathBuf,
-    /// Directory to write the combined keystores to.
+    /// The operators' encrypted backups.
+    #[arg(long = "backup", num_args = 1.., value_name = "FILE", value_parser = path())]
+    backups: Vec<PathBuf>,
+    /// Read the backups' passphrases from text files instead of prompting for them. Give one for
+    /// each backup, in the same order.
+    #[arg(long = "passphrase-file", num_args = 1.., value_name = "FILE", value_parser = path())]
+    passphrase_files: Vec<PathBuf>,
+    /// Directory with one subdirectory per operator in Charon's layout, each containing
+    /// cluster-lock.json and validator_keys. Default without --backup: the current directory
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    cluster_dir: Option<PathBuf>,
+    /// Directory to write the combined keystores to, which must be empty or not exist yet.
     #[arg(long, default_value = "./validator_keys", value_name = "DIR", value_parser = path())]
     output_dir: PathBuf,
+    /// Read the new password for the keystores from a text file instead of prompting for it.
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    password_file: Option<PathBuf>,
     /// Slashing protection file (EIP-3076) for the full keys. Default:
     /// combined-slashing-protection.json next to the output directory
     ///
@@ -37,9 +50,9 @@ pub(crate) struct Arguments {
     /// The histories in the operators' directories are always included.
     #[arg(long, num_args = 1.., value_name = "FILE", value_parser = path())]
     slashing_protection: Vec<PathBuf>,
-    /// Overwrite existing keystores in the output directory.
+    /// Don't ask whether every operator has stopped permanently.
     #[arg(long)]
-    force: bool,
+    yes: bool,
     #[command(flatten)]
     verify: VerifyArguments,
 }
@@ -47,11 +60,15 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     warn_after_sudo(&arguments.output_dir);
 
+    let cluster = match &arguments.cluster_dir {
+        None if arguments.backups.is_empty() => Some(PathBuf::from("./")),
+        given => given.clone(),
+    };
+
     // If the cluster is on a custom network, an operator's settings file describes that network.
-    let nodes = std::fs::read_dir(&arguments.cluster_dir).into_iter().flatten().flatten();
+    let nodes = cluster.iter().flat_map(std::fs::read_dir).flatten().flatten();
     let described = nodes.map(|node| node.path()).find(|path| path.join("settings.toml").is_file());
-    let verify =
-        arguments.verify.for_foreign(described.as_deref().unwrap_or(&arguments.cluster_dir));
+    let verify = arguments.verify.for_foreign(&described.or(cluster.clone()).unwrap_or_default());
 
     // This process is about to hold full keys, so it gives up its network access unless it needs an
     // execution client to verify the files.
@@ -60,71 +77,83 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     }
 
     let combination = Combination {
-        cluster: arguments.cluster_dir.clone(),
+        cluster,
         output: arguments.output_dir.clone(),
         output_history: arguments.output_history.clone(),
         histories: arguments.slashing_protection.clone(),
-        force: arguments.force,
         verify,
     };
-    let combined =
-        work("Combining shares and encrypting keys", |progress| combine(&combination, progress))??;
+    combination.check()?;
+    if !arguments.yes {
+        confirm(&format!(
+            "Only continue if every operator has stopped their node permanently, and this computer's clock is \
+             right: it shows {}. The slashing protection file covers what the cluster has signed until now. \
+             If it signs again, the validators can be slashed.",
+            clock::zoned(clock::now()).strftime("%-d %B %Y, %H:%M %Z")
+        ))?;
+    }
+
+    let backups = read_passphrases(arguments)?;
+    let password_file = arguments.password_file.as_deref();
+    let password = new_passphrase::choose(
+        "password for the full keys",
+        password_file.is_some(),
+        |question| secret::passphrase(password_file, question, "--password-file"),
+    )?;
+    let combined = work("Combining shares and encrypting keys", |progress| {
+        combine(&combination, &backups, &password, progress)
+    })??;
 
     output::line(format!(
         "Combined the key shares of {} into {} in {}.\n",
-        output::counted(combined.folders.len(), "operator"),
+        output::counted(combined.operators, "operator"),
         output::counted(combined.validators.len(), "full key"),
         combination.output.display()
     ));
-    for (number, (validator, history)) in
-        combined.validators.iter().zip(&combined.history.validators).enumerate()
-    {
-        let digits = hex::encode(validator.to_bytes());
-        output::line(format!("  keystore-{number}: 0x{digits}"));
-        output::line(format!("    {}", history_text(history, combined.history.needed)));
+    for (number, (validator, reach)) in combined.validators.iter().enumerate() {
+        output::line(format!("  keystore-{number}: 0x{}", hex::encode(validator.to_bytes())));
+        output::line(format!("    {}", describe_reach(*reach)));
     }
 
-    output::verbatim(import_step(&combined.history.file));
+    output::verbatim(format!(
+        "\nImport {file} into the validator client before you start it.\nWith Lighthouse:\n\n  \
+         lighthouse --network NETWORK account validator slashing-protection import {file}",
+        file = output::argument(&combined.history)
+    ));
     output::warnings(&combined.warnings);
     output::line(
-        "\nAnyone with these keystores can sign alone, and signing with the same key in two places gets a \
-         validator slashed. Before you use them, stop every node in the cluster and wait for two finalized \
-         epochs (about 13 minutes).",
+        "\nThe keystores only open with your password, which wasn't saved. Signing with the same key in two \
+         places gets a validator slashed. Before you use them, check in a block explorer that the validators \
+         have been silent for two finalized epochs.",
     );
     Ok(ExitCode::SUCCESS)
 }
 
-/// Says how far a validator's merged signing history goes, and how many operators have a current
-/// one.
-fn history_text(history: &ValidatorHistory, needed: usize) -> String {
-    let ValidatorHistory { reach, current } = history;
-    let attestation = match reach.source.zip(reach.target) {
-        Some((source, target)) => format!("source epoch {source}, target epoch {target}"),
-        None => "none".to_owned(),
-    };
-    let block = reach.block.map_or_else(|| "none".to_owned(), |slot| format!("slot {slot}"));
-    format!(
-        "last attestation: {attestation}, last block: {block}, current histories: {current} ({needed} needed)"
-    )
+/// Gets the passphrase of each backup, from its file or from the user.
+fn read_passphrases(arguments: &Arguments) -> anyhow::Result<Vec<OperatorBackup>> {
+    let Arguments { backups, passphrase_files, .. } = arguments;
+    ensure!(
+        passphrase_files.is_empty() || passphrase_files.len() == backups.len(),
+        "--passphrase-file needs one file for each --backup, in the same order"
+    );
+
+    let mut read = Vec::new();
+    for (position, file) in backups.iter().enumerate() {
+        file.metadata().with_context(|| format!("cannot read {}", file.display()))?;
+        let passphrase_file = passphrase_files.get(position).map(PathBuf::as_path);
+        let question = format!("Passphrase of {}", file.display());
+        let passphrase = secret::passphrase(passphrase_file, &question, "--passphrase-file")?;
+        read.push(OperatorBackup { file: file.clone(), passphrase });
+    }
+    Ok(read)
 }
 
-/// Tells the user to import the slashing protection file, or says why there isn't one.
-fn import_step(file: &HistoryFile) -> String {
-    let file = match file {
-        HistoryFile::At(file) => file,
-        HistoryFile::NoHistory => {
-            return "\nNone of the operators' directories has a usable signing history, so no slashing protection file was written."
-                .to_owned();
-        }
-        HistoryFile::Unwritten => {
-            return "\nCouldn't write the slashing protection file. Do not use the keys without it.".to_owned();
-        }
+/// Says how far the slashing protection file forbids a validator to sign.
+fn describe_reach(reach: RecordReach) -> String {
+    let attestations = match reach.source.zip(reach.target) {
+        Some((source, target)) => format!("up to epoch {target} (source epoch {source})"),
+        None => "none".to_owned(),
     };
-    format!(
-        "\nImport {file} into the validator client before you start it.\n\
-         It lists the signing history by full key. The operators' own files list key shares, so they don't \
-         protect the full keys.\nWith Lighthouse:\n\n  \
-         lighthouse --network NETWORK account validator slashing-protection import {file}",
-        file = output::argument(file)
-    )
+    let blocks = reach.block.map_or_else(|| "none".to_owned(), |slot| format!("up to slot {slot}"));
+    format!("forbidden attestations: {attestations}, forbidden blocks: {blocks}")
 }

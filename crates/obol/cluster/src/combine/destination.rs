@@ -63,13 +63,13 @@ impl Destination {
     }
 
     /// Calls `write` for each candidate path until it succeeds, and returns that path with the
-    /// result. If no default path is usable, adds a warning and returns `None`.
+    /// result.
     pub(super) fn write<T>(
         self,
         write: impl Fn(&Path) -> Result<T, MergeError>,
         warnings: &mut Vec<String>,
-    ) -> Result<Option<(PathBuf, T)>, MergeError> {
-        let write = |path: PathBuf| write(&path).map(|written| Some((path, written)));
+    ) -> Result<(PathBuf, T), MergeError> {
+        let write = |path: PathBuf| write(&path).map(|written| (path, written));
         let (first, second) = match self {
             Self::Chosen(path) => return write(path),
             Self::Default { next_to_keystores, in_working_folder } => {
@@ -80,30 +80,16 @@ impl Destination {
         // Only fall back if the first file doesn't exist yet. Otherwise the user would import that
         // old file, although it lacks the new entries.
         let is_new = !first.exists();
-        let mut reason = match write(first) {
-            Err(MergeError::Unwritable(error)) if is_new => error.to_string(),
-            result => return result,
-        };
-
-        match second.map(write) {
-            Some(Ok(written)) => {
+        match (write(first), second) {
+            (Err(MergeError::Unwritable(reason)), Some(second)) if is_new => {
+                let written = write(second)?;
                 warnings.push(format!(
                     "{reason}. The signing history was saved in the current directory instead"
                 ));
-                return Ok(written);
+                Ok(written)
             }
-            Some(Err(error @ MergeError::Existing { .. })) => {
-                reason = format!("{reason}, and {error}")
-            }
-            Some(Err(_)) | None => {}
+            (result, _) => result,
         }
-
-        warnings.push(format!(
-            "no signing history was written: {reason}. Without it, the validators can be slashed. Run the \
-             same command again with --force --output-history FILE, choosing a file outside the keystore \
-             folder"
-        ));
-        Ok(None)
     }
 }
 
@@ -161,7 +147,7 @@ mod tests {
             let destination = Destination::new(&home.join(keystores), None, None).unwrap();
             assert_eq!(
                 written(destination, &[]).unwrap().0,
-                Some(home.join(COMBINED_HISTORY)),
+                home.join(COMBINED_HISTORY),
                 "{keystores}"
             );
         }
@@ -174,22 +160,19 @@ mod tests {
     }
 
     #[test]
-    fn unwritable_default_leads_to_the_working_folder_and_then_to_a_warning() {
+    fn unwritable_default_leads_to_the_working_folder_and_then_to_an_error() {
         let home = tempfile::tempdir().unwrap();
         let home = home.path();
         let [keystores, working] = ["stick", "working"].map(|name| home.join(name));
         let from = |working: &Path| Destination::new(&keystores, None, Some(working)).unwrap();
 
         let (path, warnings) = written(from(&working), &[home]).unwrap();
-        assert_eq!(path, Some(working.join(COMBINED_HISTORY)));
+        assert_eq!(path, working.join(COMBINED_HISTORY));
         assert!(warnings.contains("in the current directory"), "{warnings}");
 
         for destination in [from(&working), from(&keystores)] {
-            let (path, warnings) = written(destination, &[home, &working]).unwrap();
-            assert!(
-                path.is_none() && warnings.contains("--force --output-history FILE"),
-                "{warnings}"
-            );
+            let refused = written(destination, &[home, &working]).unwrap_err();
+            assert!(refused.to_string().contains("--output-history"), "{refused}");
         }
 
         fs::write(home.join(COMBINED_HISTORY), "").unwrap();
@@ -223,7 +206,7 @@ mod tests {
     fn written(
         destination: Destination,
         locked: &[&Path],
-    ) -> Result<(Option<PathBuf>, String), MergeError> {
+    ) -> Result<(PathBuf, String), MergeError> {
         let write = |path: &Path| {
             if locked.contains(&parent(path)) {
                 return Err(MergeError::Unwritable(Unwritable::at(path)(
@@ -233,7 +216,7 @@ mod tests {
             Ok(())
         };
         let mut warnings = Vec::new();
-        let path = destination.write(write, &mut warnings)?.map(|(path, ())| path);
+        let (path, ()) = destination.write(write, &mut warnings)?;
         Ok((path, warnings.join("\n")))
     }
 }

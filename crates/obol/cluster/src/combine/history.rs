@@ -1,4 +1,5 @@
-//! Merges the operators' signing histories into one file under the validators' full keys.
+//! Merges the [`Fence`] and the operators' signing histories into one file under the validators'
+//! full keys.
 //!
 //! The file is in the minimal form of EIP-3076: it holds only each validator's *watermarks*, which
 //! are its highest source epoch, target epoch and block slot.
@@ -9,60 +10,35 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::replace_private;
-use hearth_home::clock;
 use hearth_home::draft::Unwritable;
 use hearth_model::slashing::RecordReach;
 use hearth_obol::cluster::UsableLock;
 use hearth_slashing::{Interchange, SigningHistory};
-use hearth_slashing_data::{
-    SlashingDataError, check_not_in_future, network_import_horizon, stale_since,
-};
-use hearth_types::{Network, Root, ShareIndex, ValidatorPubkey};
+use hearth_slashing_data::{SlashingDataError, check_not_in_future, network_import_horizon};
+use hearth_types::{Network, Root, ValidatorPubkey};
 use thiserror::Error;
 
-use super::coverage;
-use super::sources::{Reader, Source, UnusableHistory, check_order, read_checked};
-
-/// Signing history of the full keys.
-#[derive(Debug)]
-pub struct CombinedHistory {
-    /// The slashing protection file (EIP-3076).
-    pub file: HistoryFile,
-    /// Validators in the order of the lock.
-    pub validators: Vec<ValidatorHistory>,
-    /// How many operators' current histories it takes to cover everything that the cluster signed.
-    pub needed: usize,
-}
-
-/// State of the slashing protection file of the full keys.
-#[derive(Debug, Eq, PartialEq)]
-pub enum HistoryFile {
-    /// The file is at this path.
-    At(PathBuf),
-    /// No operator had a history.
-    NoHistory,
-    /// No default location was usable. A warning tells the user what to do.
-    Unwritten,
-}
-
-/// Result of the merge for one validator.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct ValidatorHistory {
-    /// The watermarks across the operators' histories and the output file.
-    pub reach: RecordReach,
-    /// The number of operators whose history is current, rather than an old copy.
-    pub current: usize,
-}
+use super::fence::Fence;
+use super::sources::{Reader, Source, StillSigning, UnusableHistory, check_order, read_checked};
 
 /// Reason why the histories were not merged.
 #[derive(Debug, Error)]
 pub enum MergeError {
+    /// An operator hasn't stopped.
+    #[error(transparent)]
+    StillSigning(#[from] StillSigning),
+    /// A private network has no fence, so its file can only come from the operators' histories.
+    #[error(
+        "Hearth can't tell the current epoch of a private network, so it needs the operators' signing \
+         histories. Have them run `hearth slashing export`, and add the files with --slashing-protection FILE"
+    )]
+    NoHistory,
     /// A file that the user specified is unusable.
     #[error("--slashing-protection {}: {source}", path.display())]
     Named { path: PathBuf, source: Box<UnusableHistory> },
     /// A history has entries in the future. Only the user can decide whether the cluster really
     /// signed them.
-    #[error("{}: {source}. If that history is wrong, move it elsewhere and run the command again", path.display())]
+    #[error("{}: {source}. Check this computer's clock. If the history is wrong, move it elsewhere", path.display())]
     Future {
         /// Path of the history.
         path: PathBuf,
@@ -85,23 +61,24 @@ pub enum MergeError {
     Unwritable(Unwritable),
 }
 
-/// Checked histories of the operators.
-pub(super) struct Histories(Vec<Source>);
+/// The watermarks of the cluster's validators.
+pub(super) struct MergedHistory(Interchange);
 
-impl Histories {
-    /// Reads and checks the histories in the operators' `folders`, and the files that the user
-    /// `named`. Each folder comes with its operator's share index, if that is known.
+impl MergedHistory {
+    /// Merges the fence, the histories in the operators' `folders`, and the files that the user
+    /// `named`.
     pub(super) fn read(
         lock: &UsableLock,
         network: Option<&Network>,
-        folders: &[(&Path, Option<ShareIndex>)],
+        fence: Option<Fence>,
+        folders: &[PathBuf],
         named: &[PathBuf],
         warnings: &mut Vec<String>,
     ) -> Result<Self, MergeError> {
         let reader = Reader::new(lock, network.and_then(Network::genesis_validators_root));
         let mut sources = Vec::new();
-        for (folder, operator) in folders {
-            sources.extend(reader.in_folder(folder, *operator, warnings));
+        for folder in folders {
+            sources.extend(reader.in_folder(folder, warnings)?);
         }
         for path in named {
             let refused =
@@ -109,7 +86,7 @@ impl Histories {
             sources.push(reader.named(path, warnings).map_err(refused)?);
         }
 
-        for Source { path, history, .. } in &sources {
+        for Source { path, history } in &sources {
             let chain = history.metadata.genesis_validators_root;
             if let Some(other) =
                 sources.iter().find(|it| it.history.metadata.genesis_validators_root != chain)
@@ -121,123 +98,42 @@ impl Histories {
                 source: Box::new(source),
             })?;
         }
-        Ok(Self(sources))
+
+        let mut entries = Vec::from_iter(sources.iter().flat_map(|it| it.history.data.clone()));
+        let chain = if let Some(fence) = fence {
+            let groups = lock.validators().iter().map(|keys| keys.group.to_bytes());
+            entries.extend(groups.map(|group| fence.entry(ValidatorPubkey::new(group))));
+            fence.chain
+        } else {
+            let first = sources.first().ok_or(MergeError::NoHistory)?;
+            warnings.push(
+                "on a private network, the combined history only covers what the operators' histories show. \
+                 Compare it with the chain before you use the keys"
+                    .to_owned(),
+            );
+            first.history.metadata.genesis_validators_root
+        };
+        Ok(Self(Interchange::new(chain, entries).to_minimal()))
     }
 
-    /// Merges all histories into their watermarks. Returns `None` if there are no histories.
-    fn merged(&self) -> Option<Interchange> {
-        let chain = self.0.first()?.history.metadata.genesis_validators_root;
-        let entries = self.0.iter().flat_map(|source| source.history.data.iter().cloned());
-        Some(Interchange::new(chain, entries.collect()).to_minimal())
-    }
-
-    /// Merges the histories into the file at `path`, and returns all entries of that file. The
-    /// write is durable, so it survives a power cut.
-    ///
-    /// If there are no histories, nothing is written, because a validator client would report
-    /// importing an empty file as a success.
+    /// Adds the watermarks to the file at `path`, and returns all watermarks in that file. The write
+    /// is durable, so it survives a power cut.
     pub(super) fn write(
         &self,
         path: &Path,
         network: Option<&Network>,
-    ) -> Result<Vec<SigningHistory>, MergeError> {
-        let merged = self.merged();
-        let chain = merged.as_ref().map(|merged| merged.metadata.genesis_validators_root);
-        let existing = read_existing(
-            path,
-            chain.or(network.and_then(Network::genesis_validators_root)),
-            network,
-        )
-        .map_err(|source| MergeError::Existing {
-            path: path.to_owned(),
-            source: Box::new(source),
+    ) -> Result<BTreeMap<ValidatorPubkey, RecordReach>, MergeError> {
+        let chain = self.0.metadata.genesis_validators_root;
+        let mut entries = read_existing(path, chain, network).map_err(|source| {
+            MergeError::Existing { path: path.to_owned(), source: Box::new(source) }
         })?;
+        entries.extend(self.0.data.iter().cloned());
 
-        let Some(mut merged) = merged else { return Ok(existing) };
-        merged.data.extend(existing);
-
-        let merged = merged.to_minimal();
+        let merged = Interchange::new(chain, entries).to_minimal();
         let mut json = Vec::new();
         let written = merged.write(&mut json).and_then(|()| replace_private(path, &json));
         written.map_err(Unwritable::at(path)).map_err(MergeError::Unwritable)?;
-        Ok(merged.data)
-    }
-
-    /// Summarizes the result, and warns about signatures that it may be missing. `stored` has the
-    /// output file's path and entries, or is `None` if no location was usable.
-    pub(super) fn summary(
-        &self,
-        stored: Option<(PathBuf, Vec<SigningHistory>)>,
-        lock: &UsableLock,
-        network: Option<&Network>,
-        warnings: &mut Vec<String>,
-    ) -> CombinedHistory {
-        let of_operators = reaches(&self.merged().map(|merged| merged.data).unwrap_or_default());
-        let shown =
-            stored.as_ref().map_or_else(|| of_operators.clone(), |(_, entries)| reaches(entries));
-        let evidence = Vec::from_iter(self.0.iter().filter_map(|source| source.evidence.clone()));
-
-        let mut validators = Vec::new();
-        // `higher` counts the validators for which the output file already had later entries than
-        // any operator.
-        let mut higher = 0;
-        for keys in lock.validators() {
-            let validator = ValidatorPubkey::new(keys.group.to_bytes());
-            let reach = shown.get(&validator).copied().unwrap_or_default();
-            if reach != of_operators.get(&validator).copied().unwrap_or_default() {
-                higher += 1;
-            }
-            let current =
-                reach.target.map_or(0, |newest| coverage::current(&evidence, &validator, newest));
-            validators.push(ValidatorHistory { reach, current });
-        }
-
-        if let Some((path, _)) = &stored
-            && higher > 0
-        {
-            warnings.push(format!(
-                "{} has later entries than the operators' histories for {higher} of {} validators. If they \
-                 came from an incorrect history, move that file elsewhere and run the command again with \
-                 --force",
-                path.display(),
-                validators.len()
-            ));
-        }
-
-        let operators = lock.operators().len();
-        let needed = coverage::needed(operators, lock.threshold());
-        let uncovered = validators.iter().filter(|validator| validator.current < needed).count();
-        if uncovered > 0 {
-            warnings.push(format!(
-                "too few signing histories cover {uncovered} of {} validators. Any {} of the {operators} \
-                 operators can sign, so you need current histories from {needed} of them. A missing signature \
-                 can get the validator slashed. Ask the operators for a new export for their key shares, and \
-                 run the command again with --force and --slashing-protection FILE. Validators that were \
-                 never active don't need a history",
-                validators.len(),
-                lock.threshold()
-            ));
-        }
-
-        // Even histories that agree with each other may all be old copies.
-        let oldest = validators.iter().filter_map(|validator| validator.reach.target).min();
-        let stale = network
-            .zip(oldest)
-            .and_then(|(network, epoch)| stale_since(network, epoch, clock::now()));
-        warnings.extend(stale.map(|at| {
-            format!(
-                "according to the signing histories, a validator last attested on {}. If the cluster has \
-                 signed for it since, they are old copies, and you need a new export from the operators",
-                clock::format_date(at)
-            )
-        }));
-
-        let file = match stored {
-            _ if self.0.is_empty() && higher == 0 => HistoryFile::NoHistory,
-            Some((path, _)) => HistoryFile::At(path),
-            None => HistoryFile::Unwritten,
-        };
-        CombinedHistory { file, validators, needed }
+        Ok(merged.data.iter().map(|entry| (entry.pubkey, reach(entry))).collect())
     }
 }
 
@@ -245,13 +141,13 @@ impl Histories {
 /// missing file has none.
 fn read_existing(
     path: &Path,
-    chain: Option<Root>,
+    chain: Root,
     network: Option<&Network>,
 ) -> Result<Vec<SigningHistory>, UnusableHistory> {
     if path.try_exists().is_ok_and(|exists| !exists) {
         return Ok(Vec::new());
     }
-    let file = read_checked(path, chain)?;
+    let file = read_checked(path, Some(chain))?;
     check_order(&file.data)?;
     check_past(&file, network)?;
     Ok(file.to_minimal().data)
@@ -261,11 +157,6 @@ fn read_existing(
 fn check_past(history: &Interchange, network: Option<&Network>) -> Result<(), SlashingDataError> {
     let chain = history.metadata.genesis_validators_root;
     check_not_in_future(history, network.and_then(|network| network_import_horizon(network, chain)))
-}
-
-/// Maps each validator to its watermarks. `minimal` must have one entry per validator.
-fn reaches(minimal: &[SigningHistory]) -> BTreeMap<ValidatorPubkey, RecordReach> {
-    minimal.iter().map(|entry| (entry.pubkey, reach(entry))).collect()
 }
 
 fn reach(history: &SigningHistory) -> RecordReach {

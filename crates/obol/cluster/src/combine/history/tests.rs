@@ -28,19 +28,13 @@ fn each_number_is_the_highest_of_any_history_and_is_never_lowered() {
     drop(world.database(2, entry(first, 5, 6, 70)));
 
     for _run in 0..2 {
-        let (_, warnings) = world.merge(Some(&hoodi()), &[]).unwrap();
-        assert!(!warnings.contains("has later entries"), "{warnings}");
+        world.merge(Some(&hoodi()), &[]).unwrap();
     }
     assert_eq!(world.written(), [(first, [8, 10, 70]), (second, [1, 2, 3])].into());
 
     fs::write(world.output(), json(chain(), vec![entry(first, 2, 20, 5), entry(solo, 1, 2, 3)]))
         .unwrap();
-    let (history, warnings) = world.merge(Some(&hoodi()), &[]).unwrap();
-    assert_eq!(history.validators[0].reach.target, Some(Epoch::new(20)));
-    assert!(
-        warnings.contains("has later entries than the operators' histories for 1 of 2"),
-        "{warnings}"
-    );
+    world.merge(Some(&hoodi()), &[]).unwrap();
     assert_eq!(
         world.written(),
         [(first, [8, 20, 70]), (second, [1, 2, 3]), (solo, [1, 2, 3])].into()
@@ -59,108 +53,64 @@ fn each_number_is_the_highest_of_any_history_and_is_never_lowered() {
 }
 
 #[test]
-fn only_a_current_history_of_another_operator_adds_to_the_coverage() {
+fn unusable_history_in_a_folder_is_left_out() {
     let world = World::new();
-    let both = |operator, target| {
-        Vec::from_iter((0..2).map(|it| entry(world.share(operator, it), 1, target, 3)))
-    };
-    let without_roots = Interchange::new(chain(), both(1, 9)).to_minimal().data;
-    let full_keys = Vec::from_iter((0..2).map(|it| entry(world.validator(it), 1, 9, 3)));
-    world.put(0, &json(chain(), both(0, 9)));
+    let usable = |operator| vec![entry(world.share(operator, 0), 1, 9, 3)];
+    world.put(0, &json(chain(), usable(0)));
+    let reversed = vec![entry(world.share(1, 0), 30, 20, 3)];
+    let other_keys = vec![entry(ValidatorPubkey::new([7; 48]), 1, 2, 3)];
 
-    for (name, second, expected) in [
-        ("current", json(chain(), both(1, 9)), [2, 2]),
-        ("stopped an epoch earlier", json(chain(), both(1, 8)), [2, 2]),
-        ("old copy", json(chain(), both(1, 7)), [1, 1]),
-        ("one validator", json(chain(), vec![entry(world.share(1, 0), 1, 9, 3)]), [2, 1]),
-        ("copy of the first", json(chain(), both(0, 9)), [1, 1]),
-        ("claims to be two others", json(chain(), [both(2, 9), both(3, 9)].concat()), [1, 1]),
-        ("full keys", json(chain(), full_keys), [1, 1]),
-        ("from the split", json(chain(), without_roots.clone()), [1, 1]),
-        ("another chain", json(OTHER_CHAIN, both(1, 9)), [1, 1]),
-        ("another version", json(chain(), both(1, 9)).replace("\"5\"", "\"4\""), [1, 1]),
-        ("damaged", "{".to_owned(), [1, 1]),
+    for (second, reason) in [
+        (json(chain(), usable(1)), None),
+        (json(chain(), Vec::new()), None),
+        (json(OTHER_CHAIN, usable(1)), Some("left out")),
+        (json(chain(), usable(1)).replace("\"5\"", "\"4\""), Some("left out")),
+        ("{".to_owned(), Some("left out")),
+        (json(chain(), reversed), Some("source is after its target")),
+        (json(chain(), other_keys), Some("predate a change of operators")),
     ] {
         world.put(1, &second);
-        let (history, warnings) = world.merge(Some(&hoodi()), &[]).unwrap();
-        assert_eq!(
-            Vec::from_iter(history.validators.iter().map(|it| it.current)),
-            expected,
-            "{name}"
-        );
-        assert_eq!(warnings.contains("too few"), expected != [2, 2], "{name}: {warnings}");
-        let is_unusable = matches!(name, "another chain" | "another version" | "damaged");
-        assert_eq!(warnings.contains("left out"), is_unusable, "{name}: {warnings}");
-        assert!(warnings.contains("March 2025"), "{name}: {warnings}");
+        let warnings = world.merge(Some(&hoodi()), &[]).unwrap();
+        assert_eq!(warnings.contains(reason.unwrap_or("left out")), reason.is_some(), "{warnings}");
+        assert_eq!(world.written(), [(world.validator(0), [1, 9, 3])].into(), "{second}");
     }
-
-    let named = [world.home.path().join("teku.json")];
-    let current = |named: &[PathBuf]| world.merge(None, named).unwrap().0.validators[0].current;
-    for (data, expected) in
-        [(without_roots, 2), (both(0, 9), 1), ([both(2, 9), both(3, 9)].concat(), 1)]
-    {
-        fs::write(&named[0], json(chain(), data)).unwrap();
-        assert_eq!(current(&named), expected);
-    }
-
-    drop(world.database(2, entry(world.validator(0), 1, 9, 3)));
-    assert_eq!(current(&[]), 2);
-    world
-        .database(2, entry(world.validator(0), 1, 9, 3))
-        .store_gap(HistoryGap::Older, Epoch::new(9))
-        .unwrap();
-    assert_eq!(current(&[]), 1, "a database with a gap");
 }
 
 #[test]
-fn marker_of_an_export_gives_its_warning_and_a_gap_does_not_count() {
+fn marker_of_an_export_gives_its_warning() {
     let world = World::new();
     world.put(0, &json(chain(), vec![entry(world.share(0, 0), 1, 9, 3)]));
-    let named = [world.folders[0].join(EXPORTED_HISTORY_FILE)];
     let marker = |gap, stopped| serde_json::to_string(&HistoryMarker { gap, stopped }).unwrap();
 
-    for (content, words, current) in [
-        (marker(None, 1), "another client is signing", 1),
-        (marker(Some(HistoryGap::Gone), 0), "because its signing history is missing", 0),
-        ("{}".to_owned(), "is unreadable", 0),
-        (String::new(), "is unreadable", 0),
+    for (content, words) in [
+        (marker(None, 1), "another client is signing"),
+        (marker(Some(HistoryGap::Gone), 0), "because its signing history is missing"),
+        ("{}".to_owned(), "is unreadable"),
+        (String::new(), "is unreadable"),
     ] {
         fs::write(world.folders[0].join(history_marker::FILE_NAME), &content).unwrap();
-        for named in [&[][..], &named] {
-            let (history, warnings) = world.merge(None, named).unwrap();
-            assert!(warnings.contains(words), "{content}: {warnings}");
-            assert_eq!(history.validators[0].current, current, "{content}");
-            assert_eq!(history.validators[0].reach.target, Some(Epoch::new(9)), "{content}");
+        let named = [world.folders[0].join(EXPORTED_HISTORY_FILE)];
+        for (named, times) in [(&[][..], 1), (&named, 2)] {
+            let warnings = world.merge(None, named).unwrap();
+            assert_eq!(warnings.matches(words).count(), times, "{content}: {warnings}");
         }
     }
 }
 
 #[test]
-fn running_node_and_history_of_other_key_shares_are_reported() {
+fn running_node_is_refused() {
     let world = World::new();
-    let warnings = || world.merge(None, &[]).unwrap().1;
-    world.put(0, &json(chain(), Vec::new()));
-    assert!(!warnings().contains("left out"), "an empty history: {}", warnings());
-
-    world.put(0, &json(chain(), vec![entry(ValidatorPubkey::new([7; 48]), 1, 2, 3)]));
-    assert!(warnings().contains("predates a change of operators"), "{}", warnings());
-
     let _running = world.database(1, entry(world.validator(0), 1, 2, 3));
-    assert!(warnings().contains("a node is still signing with"), "{}", warnings());
+    assert!(matches!(world.merge(None, &[]), Err(MergeError::StillSigning(_))));
 }
 
 #[test]
 fn missing_or_harmful_histories_give_no_file() {
     let world = World::new();
-    let (history, warnings) = world.merge(None, &[]).unwrap();
-    assert!(
-        history.file == HistoryFile::NoHistory && warnings.contains("cover 2 of 2"),
-        "{warnings}"
-    );
+    assert!(matches!(world.merge(None, &[]), Err(MergeError::NoHistory)));
 
     let reversed = vec![entry(world.share(0, 0), 3, 2, 3), entry(world.share(0, 0), 1, 9, 3)];
     world.put(0, &json(chain(), reversed));
-    assert!(world.merge(None, &[]).unwrap().1.contains("source is after its target"));
     assert!(matches!(
         world.merge(None, &[world.folders[0].join(EXPORTED_HISTORY_FILE)]),
         Err(MergeError::Named { .. })
@@ -176,20 +126,6 @@ fn missing_or_harmful_histories_give_no_file() {
         .unwrap();
     assert!(matches!(world.merge(None, &named), Err(MergeError::Named { .. })));
     assert!(!world.output().exists());
-}
-
-#[test]
-fn histories_are_shown_without_a_file() {
-    let world = World::new();
-    world.put(0, &json(chain(), vec![entry(world.share(0, 0), 1, 2, 3)]));
-    let histories =
-        Histories::read(&world.lock, None, &[(&world.folders[0], None)], &[], &mut Vec::new())
-            .unwrap();
-    let history = histories.summary(None, &world.lock, None, &mut Vec::new());
-    assert_eq!(
-        (history.file, history.validators[0].reach.target),
-        (HistoryFile::Unwritten, Some(Epoch::new(2)))
-    );
 }
 
 /// Cluster of four operators with two validators.
@@ -237,19 +173,12 @@ impl World {
         self.home.path().join(COMBINED_HISTORY)
     }
 
-    fn merge(
-        &self,
-        network: Option<&Network>,
-        named: &[PathBuf],
-    ) -> Result<(CombinedHistory, String), MergeError> {
-        let operators = OperatorIndex::all(4).map(|operator| Some(operator.share()));
-        let folders = Vec::from_iter(self.folders.iter().map(PathBuf::as_path).zip(operators));
+    /// Merges the histories without a fence, which would hide their numbers. Returns the warnings.
+    fn merge(&self, network: Option<&Network>, named: &[PathBuf]) -> Result<String, MergeError> {
         let mut warnings = Vec::new();
-        let histories = Histories::read(&self.lock, network, &folders, named, &mut warnings)?;
-        let stored = histories.write(&self.output(), network)?;
-        let history =
-            histories.summary(Some((self.output(), stored)), &self.lock, network, &mut warnings);
-        Ok((history, warnings.join("\n")))
+        MergedHistory::read(&self.lock, network, None, &self.folders, named, &mut warnings)?
+            .write(&self.output(), network)?;
+        Ok(warnings.join("\n"))
     }
 
     /// Source, target and slot of each key in the file.
