@@ -489,8 +489,10 @@ mod tests {
         let validator = *world.lock().share_keys(world.third()).values().next().unwrap();
         let meanwhile = Interchange::new(CHAIN, vec![history(validator, 6)]);
         fs::write(world.path("history.json"), serde_json::to_vec(&meanwhile).unwrap()).unwrap();
+        let other_key = world.path("hearth/validator_keys/voting-keystore.json");
+        fs::write(&other_key, "another key").unwrap();
         assert!(world.import(Some(&world.path("history.json"))).unwrap().is_resealed);
-        assert!(world.path("hearth/mine").exists());
+        assert!(world.path("hearth/mine").exists() && other_key.exists());
         let db = SlashingDb::open(&world.path("hearth/slashing.sqlite"), CHAIN).unwrap();
         assert_eq!(
             db.export(Form::Minimal).unwrap().data[0].signed_attestations[0].target_epoch.get(),

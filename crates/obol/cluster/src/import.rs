@@ -16,7 +16,8 @@ use hearth_obol::cluster::{Claimant, KEY_LOCK_FILE};
 use hearth_settings::Testnet;
 use hearth_signer::Progress;
 use hearth_signer::folder::{
-    EncryptedKeystores, FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_sealed, transfer,
+    EncryptedKeystores, FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_key_share_file,
+    is_sealed, transfer,
 };
 use hearth_slashing::{Form, ImportOptions, Interchange, OpenError, SlashingDb, StorageError};
 use hearth_slashing_data::{
@@ -243,10 +244,7 @@ pub fn import_charon(
 
     if existing_target.is_some() {
         // Replace only the key shares. The history went straight into the existing database.
-        let new_keys = draft.create_subfolder("keys")?;
-        std::fs::rename(folder.join(FOLDER_NAME), new_keys.join(FOLDER_NAME))
-            .map_err(Unwritable::at(&new_keys))?;
-        draft.replace(&new_keys, to, |name| name == FOLDER_NAME)?;
+        draft.replace(&folder.join(FOLDER_NAME), &to.join(FOLDER_NAME), is_key_share_file)?;
     } else {
         draft.publish_folder(&folder, to, LOCK)?;
     }

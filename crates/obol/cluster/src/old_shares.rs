@@ -4,7 +4,7 @@
 //! Old key shares stay valid forever. They become worthless once fewer than the threshold still
 //! exist.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, DirEntry, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ use hearth_home::Installation;
 use hearth_home::draft::Unwritable;
 use hearth_home::folder::{CHANGES, LOCK, home_of, sorted_entries};
 use hearth_model::keys::DestroyOldSharesReply;
-use hearth_signer::folder::FOLDER_NAME;
+use hearth_signer::folder::{FOLDER_NAME, is_key_share_file};
 use hearth_text::text;
 use hearth_types::LockHash;
 use serde::{Deserialize, Serialize};
@@ -31,6 +31,8 @@ const BACKUP_FORMAT: &str = "age-encryption.org/";
 const BACKUP_PREFIX_BYTES: u64 = 64;
 /// Most backups that are remembered. The oldest are forgotten.
 const MAX_PLACES: usize = 32;
+/// Larger files are never copies of a keystore or of passwords.
+const MAX_COPY_BYTES: u64 = 1 << 20;
 /// Prefix of folders with the files of a failed ceremony.
 const FAILED_CEREMONY: &str = "failed-ceremony-";
 
@@ -103,10 +105,13 @@ pub fn destroy_key_shares(
         return Err(DestroyError::InUse(folder.to_owned()));
     };
 
-    let entries = fs::read_dir(folder).map_err(Unwritable::at(folder))?.flatten();
-    let has_key_shares = |name: &str| name == FOLDER_NAME || name.starts_with(FAILED_CEREMONY);
-    for entry in entries.filter(|entry| has_key_shares(&entry.file_name().to_string_lossy())) {
-        wipe(&entry.path()).map_err(Unwritable::at(&entry.path()))?;
+    for entry in fs::read_dir(folder).map_err(Unwritable::at(folder))?.flatten() {
+        let path = entry.path();
+        if entry.file_name() == FOLDER_NAME {
+            wipe_key_shares(&path).map_err(Unwritable::at(&path))?;
+        } else if entry.file_name().to_string_lossy().starts_with(FAILED_CEREMONY) {
+            wipe(&path).map_err(Unwritable::at(&path))?;
+        }
     }
 
     let file = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES);
@@ -192,6 +197,29 @@ fn destroy_change(folder: &Path) -> io::Result<()> {
     wipe(folder)
 }
 
+/// Wipes the key shares in a keystore folder, their passwords, and exact copies of either. Other
+/// files may be other keys, so they stay, and so does the folder then.
+fn wipe_key_shares(folder: &Path) -> io::Result<()> {
+    if folder.is_symlink() {
+        return wipe(folder);
+    }
+
+    let entries = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
+    let (own, others): (Vec<_>, Vec<_>) =
+        entries.iter().partition(|entry| is_key_share_file(&entry.file_name().to_string_lossy()));
+    let content = |entry: &DirEntry| hearth_files::read(&entry.path(), MAX_COPY_BYTES).ok();
+    let originals = Vec::from_iter(own.iter().filter_map(|entry| content(entry)));
+
+    // Copies go first, because they can't be recognized once the originals are gone.
+    let (copies, kept): (Vec<_>, Vec<_>) = others
+        .into_iter()
+        .partition(|entry| content(entry).is_some_and(|content| originals.contains(&content)));
+    for entry in copies.into_iter().chain(own) {
+        wipe(&entry.path())?;
+    }
+    if kept.is_empty() { fs::remove_dir(folder) } else { sync_folder(folder) }
+}
+
 /// Overwrites and deletes a file, or all files of a folder.
 fn wipe(path: &Path) -> io::Result<()> {
     let found = fs::symlink_metadata(path)?;
@@ -220,6 +248,7 @@ mod tests {
 
     use super::*;
 
+    // Shows: foreign-keys
     #[test]
     fn only_replaced_key_shares_are_destroyed_and_their_backups_too() {
         let home = tempfile::tempdir().unwrap();
@@ -233,6 +262,9 @@ mod tests {
         let keys = put(folder.join(FOLDER_NAME).join("keystore-0.json"), b"{}");
         let failed =
             put(folder.join("failed-ceremony-1").join(FOLDER_NAME).join("keystore-0.json"), b"{}");
+        let copy = put(folder.join(FOLDER_NAME).join("keystore-0 (1).json"), b"{}");
+        let solo =
+            put(folder.join(FOLDER_NAME).join("keystore-m_12381_3600_0_0_0-1.json"), b"solo");
         let history = put(folder.join("slashing.sqlite"), b"history");
         let backup = put(home.path().join("a.hearthbackup"), b"age-encryption.org/v1 secret");
         let other = put(home.path().join("b.hearthbackup"), b"another file of one size....");
@@ -264,7 +296,8 @@ mod tests {
             destroyed,
             DestroyOldSharesReply { backups: vec![backup.display().to_string()], left: Vec::new() }
         );
-        assert!(!keys.exists() && !failed.exists() && !backup.exists());
+        assert!(!keys.exists() && !copy.exists() && !failed.exists() && !backup.exists());
+        assert_eq!(fs::read(solo).unwrap(), b"solo", "Hearth didn't write this key");
         assert!(history.exists() && other.exists(), "they contain no key share");
         assert!(Replacement::in_folder(&folder).unwrap().destroyed);
         assert!(destroy_key_shares(&folder, &installation, &mut destroyed).is_ok(), "again");

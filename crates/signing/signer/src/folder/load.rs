@@ -430,6 +430,14 @@ pub fn ignored_keystore_copies(folder: &Path) -> Vec<String> {
         .collect()
 }
 
+/// Whether a file with this name belongs to the key shares in a folder: a keystore, or passwords.
+/// Anything else there is someone else's file, and may be another key.
+pub fn is_key_share_file(name: &str) -> bool {
+    let normalized = names::normalize_name(name);
+    name == seal::FILE_NAME
+        || ["json", "txt"].iter().any(|extension| parse_name(&normalized, extension).is_some())
+}
+
 /// Stem and number of a keystore file with this extension; `None` for any other name.
 pub(super) fn parse_name<'a>(name: &'a str, extension: &str) -> Option<(&'a str, usize)> {
     let found = name.strip_suffix(extension)?.strip_suffix('.')?;

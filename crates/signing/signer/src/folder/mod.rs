@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 
 pub use encrypted::{EncryptedKeystore, EncryptedKeystores};
 pub use load::{
-    LoadError, LoadedShare, LockedValidator, ignored_keystore_copies, load, load_keyring,
+    LoadError, LoadedShare, LockedValidator, ignored_keystore_copies, is_key_share_file, load,
+    load_keyring,
 };
 pub use transfer::{TransferError, transfer};
 pub use write::{WriteError, write};
