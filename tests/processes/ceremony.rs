@@ -108,6 +108,7 @@ async fn four_operators_create_a_cluster_that_attests() {
         assert!(operator.log().contains("The cluster has been created."), "{}", operator.log());
     }
     for operator in 0..OPERATORS {
+        assert!(participants.home(operator).join("validator_keys/passwords.sealed").exists());
         let home = participants.home(operator).display().to_string();
         let verified = run(&[&["cluster", "verify", &home][..], &TESTNET].concat());
         assert!(

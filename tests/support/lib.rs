@@ -400,6 +400,18 @@ pub fn create_cluster(cluster: &Path, name: &str, nodes: usize, version: &str, m
 /// Creates a cluster in `cluster/node0`, … with a key ceremony of real processes, so that no
 /// process ever has a complete validator key.
 pub fn form_cluster(cluster: &Path, nodes: usize, version: &str, validators: usize) {
+    form_cluster_with(cluster, nodes, version, validators, |_, _| {});
+}
+
+/// Like [`form_cluster`], but `prepare` can change each node's ceremony command. A node needs the
+/// same state directory as its ceremony, which has sealed the passwords with the key there.
+pub fn form_cluster_with(
+    cluster: &Path,
+    nodes: usize,
+    version: &str,
+    validators: usize,
+    prepare: impl Fn(usize, &mut Command),
+) {
     let home = |node: usize| cluster.join(format!("node{node}"));
     let record = |node: usize| {
         let text =
@@ -434,6 +446,7 @@ pub fn form_cluster(cluster: &Path, nodes: usize, version: &str, validators: usi
                 command.args(["--peer", &format!("{}=127.0.0.1:{port}", peer + 1)]);
             }
         }
+        prepare(node, &mut command);
         Running::start(command, &cluster.join(format!("dkg{node}.log")))
     };
     let mut ceremony: Vec<Running> = (0..nodes).map(operator).collect();

@@ -2,7 +2,7 @@
 
 use hearth_api::cluster::ValidatorStage;
 use hearth_api::deposit::{DepositRequest, DepositStep};
-use hearth_tests::{GENESIS_FORK_VERSION, form_cluster};
+use hearth_tests::{GENESIS_FORK_VERSION, form_cluster_with};
 use hearth_types::GWEI_PER_ETH;
 use serde_json::Value;
 
@@ -58,7 +58,9 @@ pub(crate) fn test_backups(life: &mut Life) {
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn deposit_to_first_attestation() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    form_cluster(folder.path(), OPERATORS, GENESIS_FORK_VERSION, 2);
+    form_cluster_with(folder.path(), OPERATORS, GENESIS_FORK_VERSION, 2, |operator, command| {
+        command.env("HEARTH_STATE_DIR", folder.path().join(format!("state{operator}")));
+    });
     let chain = Chain::start(folder.path(), &[], Plan::default());
     let mut life = Life::begin(folder, chain, [BEACON_PORT; OPERATORS]);
     life.until_slot(2).await;

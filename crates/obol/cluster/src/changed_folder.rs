@@ -166,17 +166,21 @@ mod tests {
     use std::fs;
 
     use hearth_files::state::{DESCRIPTIONS, DISCLOSURE, SHARED_PLAN};
+    use hearth_signer::SealingKey;
     use hearth_signer::folder::FOLDER_NAME;
     use hearth_signer::keystore::Cost;
     use hearth_slashing::{Form, ImportOptions, Interchange, SignedBlock, SigningHistory};
     use hearth_types::{Root, Slot, ValidatorPubkey};
 
     use super::*;
-    use crate::formed::tests::formed;
+    use crate::formed::tests::{formed, key};
     use crate::{Creation, Keys, create_cluster};
 
     const CHAIN: Root = Root::new([7; 32]);
-    const KEYSTORES: Keystores<'_> = Keystores { cost: Cost::Insecure, sealing_key: None };
+
+    fn keystores(sealing_key: &SealingKey) -> Keystores<'_> {
+        Keystores { cost: Cost::Insecure, sealing_key }
+    }
 
     // Shows: carried-history
     #[test]
@@ -208,7 +212,7 @@ mod tests {
         let folder = ChangedFolder::new(&old, &new, Some(vec![None, Some(1), Some(2), Some(3)]));
         folder.check(&network, 2).unwrap();
         assert!(!new.exists(), "the check leaves nothing behind");
-        folder.save(&formed, &network, KEYSTORES, &mut |_, _| {}).unwrap();
+        folder.save(&formed, &network, keystores(&key()), &mut |_, _| {}).unwrap();
 
         let read = |folder: &Path, name: &str| fs::read(folder.join(name)).ok();
         assert_eq!(read(&new, LOCK).unwrap(), formed.lock_json.as_bytes());
@@ -242,7 +246,7 @@ mod tests {
 
         own(SHARED_PLAN.name());
         let running = ChangedFolder::new(&old, &home.path().join("running"), None);
-        running.save(&formed, &network, KEYSTORES, &mut |_, _| {}).unwrap();
+        running.save(&formed, &network, keystores(&key()), &mut |_, _| {}).unwrap();
         assert_eq!(
             read(running.path(), SHARED_PLAN.name()).unwrap(),
             SHARED_PLAN.name().as_bytes()
@@ -269,7 +273,7 @@ mod tests {
             matches!(folder.check(&network, 2), Err(SaveError::Identity(_))),
             "known before the change"
         );
-        let failed = folder.save(&formed, &network, KEYSTORES, &mut |_, _| {}).unwrap_err();
+        let failed = folder.save(&formed, &network, keystores(&key()), &mut |_, _| {}).unwrap_err();
         assert!(matches!(failed, SaveError::Identity(_)), "there is no node key: {failed}");
         assert_eq!(fs::read_dir(home.path()).unwrap().count(), 1, "only the old folder is left");
     }

@@ -85,9 +85,8 @@ impl From<CopyError> for SaveError {
 pub struct Keystores<'a> {
     /// The cost of the keystores' key derivation function.
     pub cost: Cost,
-    /// The key that seals (encrypts) the passwords. With `None`, they're written as text files next
-    /// to the keystores, as Charon expects.
-    pub sealing_key: Option<&'a SealingKey>,
+    /// The key that seals (encrypts) the passwords.
+    pub sealing_key: &'a SealingKey,
 }
 
 /// Checks that a folder is writable and doesn't already have a cluster's files.
@@ -208,7 +207,7 @@ pub(crate) fn write_files(
     progress: &mut dyn FnMut(usize, usize),
 ) -> Result<(), SaveError> {
     if !there.contains(FOLDER_NAME) {
-        let passwords = keystores.sealing_key.map_or(Passwords::TextFiles, Passwords::Sealed);
+        let passwords = Passwords::Sealed(keystores.sealing_key);
         let target = KeystoreFolder { folder: &node.join(FOLDER_NAME), passwords };
         folder::write(target, &formed.shares, keystores.cost, &mut rand::rng(), |keystores| {
             progress(keystores.done, keystores.total);
@@ -253,9 +252,11 @@ fn own_files(
 
 /// Whether the keystores in a folder open and contain exactly the key shares of this operator.
 fn holds_shares(folder: &Path, formed: &CeremonyOutput, keystores: Keystores<'_>) -> bool {
-    let passwords = match keystores.sealing_key {
-        Some(key) if is_sealed(folder) => Passwords::Sealed(key),
-        _ => Passwords::TextFiles,
+    // An earlier version may have begun this ceremony, and written the passwords as text files.
+    let passwords = if is_sealed(folder) {
+        Passwords::Sealed(keystores.sealing_key)
+    } else {
+        Passwords::TextFiles
     };
     let own: BTreeSet<_> =
         formed.shares.iter().map(|share| share.public_key().to_bytes()).collect();
@@ -294,7 +295,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::{Creation, Keys};
 
-    fn key() -> SealingKey {
+    pub(crate) fn key() -> SealingKey {
         let place = tempfile::tempdir().unwrap();
         SealingKey::load_or_create(&place.path().join("key"), b"here", &mut rand::rng()).unwrap()
     }
@@ -322,7 +323,7 @@ pub(crate) mod tests {
         let (other, _) = formed();
         let (formed, network) = formed();
         let key = key();
-        let keystores = Keystores { cost: Cost::Insecure, sealing_key: Some(&key) };
+        let keystores = Keystores { cost: Cost::Insecure, sealing_key: &key };
         let whole = tempfile::tempdir().unwrap();
         let save_to = |place: &Path, formed: &CeremonyOutput| {
             save(place, formed, &network, keystores, &mut |_, _| {})
@@ -385,7 +386,7 @@ pub(crate) mod tests {
         tested.save(place.path());
         fs::write(place.path().join(CONFIRMED_OPERATORS), r#"{"operators":[2]}"#).unwrap();
         assert_eq!(BackupNotes::load(place.path()), tested);
-        let keystores = Keystores { cost: Cost::Insecure, sealing_key: None };
+        let keystores = Keystores { cost: Cost::Insecure, sealing_key: &key() };
         save(place.path(), &formed, &network, keystores, &mut |_, _| {}).unwrap();
         assert_eq!(BackupNotes::load(place.path()), BackupNotes::default());
         assert!(!place.path().join(CONFIRMED_OPERATORS).exists());
@@ -396,7 +397,7 @@ pub(crate) mod tests {
     fn full_disk_is_reported_before_anything_is_written() {
         let (formed, network) = formed();
         let place = tempfile::tempdir().unwrap();
-        let keystores = Keystores { cost: Cost::Insecure, sealing_key: None };
+        let keystores = Keystores { cost: Cost::Insecure, sealing_key: &key() };
         let save_with = |free: u64| {
             save_on(place.path(), &formed, &network, keystores, &move |_| Ok(free), &mut |_, _| {})
         };

@@ -99,9 +99,6 @@ pub struct CeremonyOptions {
     pub release: Option<Release>,
     /// Whether to write fast keystores with weak passwords. Only allowed on testnets.
     pub insecure_keys: bool,
-    /// Whether keystore passwords are encrypted with this installation's key. Otherwise they're in
-    /// text files next to the keystores, as Charon expects.
-    pub sealed: bool,
 }
 
 /// Signals that end a ceremony on this node.

@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_cluster::{
-    Blueprint, Change, ClusterMember, Combination, Creation, Keys, VerifyOptions, combine,
-    create_cluster, create_identity, import_charon, plan_change,
+    Blueprint, Change, ClusterMember, Combination, Creation, Keys, OperatorBackup, VerifyOptions,
+    back_up, combine, create_cluster, create_identity, import_charon, plan_change,
 };
 use hearth_home::folder::{DataFolder, LOCK};
 use hearth_settings::Settings;
@@ -24,6 +24,7 @@ use hearth_types::{Approvable, ForkVersion, Networks};
 use meeting::{approved, free_ports, installation, options, replacement};
 use tokio::sync::mpsc;
 
+// Shows: sealed-passwords
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_operator_replaces_one_that_is_gone() {
     let home = tempfile::tempdir().unwrap();
@@ -56,7 +57,7 @@ async fn new_operator_replaces_one_that_is_gone() {
             ClusterMember::open(&folder, &verify, &installation(home.path(), me), |_| {}).unwrap();
         assert_eq!(member.lock_hash, result.lock_hash);
         assert_eq!(member.cluster.validators.len(), 2);
-        assert_eq!(is_sealed(&folder.validator_keys()), me == 3, "passwords stay as they were");
+        assert!(is_sealed(&folder.validator_keys()), "also if the old passwords were not");
     }
 }
 
@@ -111,22 +112,24 @@ async fn organizer_with_the_added_seat_cannot_combine_the_key() {
     });
     futures::future::join_all(changes).await;
 
-    let cluster = home.path().join("organizer");
-    let output = home.path().join("whole");
+    let passphrase = "amber bridge candle meadow";
+    let verify = VerifyOptions::default();
+    let backups = [0, 3, 1].map(|me| {
+        let folder = home.path().join(owners[usize::from(me)]);
+        let file = folder.with_extension("hearthbackup");
+        let its = installation(home.path(), me);
+        back_up(&folder, &file, &passphrase.into(), &verify, &its, 0, &mut |_, _| true).unwrap();
+        OperatorBackup { file, passphrase: passphrase.into() }
+    });
     let combination = Combination {
+        cluster: None,
+        output: home.path().join("whole"),
         output_history: None,
         histories: Vec::new(),
-        cluster,
-        output,
-        force: false,
-        verify: VerifyOptions::default(),
+        verify,
     };
-    let refused = combine(&combination, &mut |_, _| true).unwrap_err().to_string();
-    assert!(refused.contains('3') && !combination.output.exists(), "{refused}");
-    std::fs::rename(home.path().join("others/maya"), home.path().join("organizer/maya")).unwrap();
-    assert_eq!(
-        combine(&combination, &mut |_, _| true).unwrap().validators.len(),
-        1,
-        "three operators can"
-    );
+    let combined = |backups| combine(&combination, backups, &passphrase.into(), &mut |_, _| true);
+    let refused = combined(&backups[..2]).unwrap_err().to_string();
+    assert!(refused.contains("2 of the 3") && !combination.output.exists(), "{refused}");
+    assert_eq!(combined(&backups).unwrap().validators.len(), 1, "three operators can");
 }

@@ -88,9 +88,6 @@ impl CeremonyArguments {
                 CharonVersion::V1_11 => Release::V1_11,
             }),
             insecure_keys: self.insecure_keys,
-            // Keystore passwords go into text files, as Charon expects. A change still encrypts
-            // them if the old cluster's are encrypted.
-            sealed: false,
         })
     }
 }

@@ -25,7 +25,6 @@ use hearth_home::folder::DataFolder;
 use hearth_obol::ceremony::{Ceremony, Release};
 use hearth_p2p::HostConfig;
 use hearth_settings::{Settings, SettingsHandle};
-use hearth_signer::folder::{FOLDER_NAME, is_sealed};
 use hearth_types::Approved;
 use tokio::sync::mpsc;
 
@@ -135,8 +134,6 @@ async fn run(
     }
 
     let mut options = options.clone();
-    // If the old keystore passwords are encrypted, the new ones are too.
-    options.sealed |= is_sealed(&folder.join(FOLDER_NAME));
     options.peers.remove(&me.share().get());
 
     let new_ceremony =

@@ -19,8 +19,8 @@ pub(super) struct ClusterFiles {
     network: Network,
     /// The strength of the keystores' key derivation.
     cost: Cost,
-    /// The key that encrypts the keystore passwords. `None` if they're stored as plain text.
-    sealing_key: Option<Arc<SealingKey>>,
+    /// The key that encrypts the keystore passwords.
+    sealing_key: Arc<SealingKey>,
 }
 
 /// Folder for the files of a cluster.
@@ -40,11 +40,7 @@ impl ClusterFiles {
         installation: &Installation,
     ) -> Result<Self, CeremonyError> {
         let cost = if options.insecure_keys { Cost::Insecure } else { Cost::Standard };
-        let sealing_key = if options.sealed {
-            Some(Arc::new(installation.load_or_create_sealing_key()?))
-        } else {
-            None
-        };
+        let sealing_key = Arc::new(installation.load_or_create_sealing_key()?);
         Ok(Self { place, network, cost, sealing_key })
     }
 
@@ -72,7 +68,7 @@ impl ClusterFiles {
         formed: &CeremonyOutput,
         progress: &mut dyn FnMut(usize, usize),
     ) -> Result<(), SaveError> {
-        let keystores = Keystores { cost: self.cost, sealing_key: self.sealing_key.as_deref() };
+        let keystores = Keystores { cost: self.cost, sealing_key: &self.sealing_key };
         match &self.place {
             Place::Own(folder) => save(folder, formed, &self.network, keystores, progress),
             Place::Changed(folder) => folder.save(formed, &self.network, keystores, progress),

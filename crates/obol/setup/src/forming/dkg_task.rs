@@ -388,7 +388,6 @@ pub(super) fn ceremony_options(
         // Use fast, weak keystores in a practice run, where all nodes share one CPU and the keys
         // protect nothing.
         insecure_keys: resources.settings.in_effect().is_practice_run(),
-        sealed: true,
     }
 }
 

@@ -99,7 +99,6 @@ pub(crate) fn options((me, ports): (u8, &[u16]), timeout: Duration) -> CeremonyO
         timeout,
         release: Some(RELEASE),
         insecure_keys: true,
-        sealed: false,
     }
 }
 
