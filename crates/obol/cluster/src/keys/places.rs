@@ -1,9 +1,10 @@
-//! Finds keystores and signing histories in the places where validator clients and deposit tools
-//! keep them by default.
+//! Finds keystores, signing histories and API tokens in the places where validator clients and
+//! deposit tools keep them by default.
 //!
 //! Source: the manuals and the path functions of Lighthouse, Teku, Nimbus, Lodestar, Prysm, Eth
 //! Docker and ethstaker-deposit-cli. Wagyu Key Gen has no default.
 
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -16,6 +17,7 @@ use hearth_types::system::System;
 /// user's home directory. `{network}` stands for the network's name, and `*` is a wildcard.
 struct Program {
     name: &'static str,
+    api: Option<ClientApi>,
     /// Folders with its keystores and their passwords.
     folders: &'static [&'static str],
     /// A subfolder of such a folder, which isn't empty if there are keys.
@@ -30,9 +32,24 @@ struct Program {
     export: Option<&'static str>,
 }
 
+/// The defaults of a validator client's Keymanager API.
+#[derive(Clone, Copy)]
+pub(crate) struct ClientApi {
+    pub(crate) port: u16,
+    /// Relative to the client's folder. `None` if the user chooses the file.
+    token_file: Option<&'static str>,
+    /// The command-line options that turn the API on.
+    pub(crate) options: &'static str,
+}
+
 const PROGRAMS: [Program; 7] = [
     Program {
         name: "Lighthouse",
+        api: Some(ClientApi {
+            port: 5062,
+            token_file: Some("validators/api-token.txt"),
+            options: "--http",
+        }),
         folders: &[".lighthouse/{network}"],
         keys: "validators",
         loads: Some("validators"),
@@ -43,6 +60,11 @@ const PROGRAMS: [Program; 7] = [
     },
     Program {
         name: "Teku",
+        api: Some(ClientApi {
+            port: 5052,
+            token_file: Some("key-manager/validator-api-bearer"),
+            options: "--validator-api-enabled --validator-api-ssl-enabled=false",
+        }),
         folders: &[
             ".local/share/teku/validator",
             "Library/teku/validator",
@@ -55,6 +77,11 @@ const PROGRAMS: [Program; 7] = [
     },
     Program {
         name: "Nimbus",
+        api: Some(ClientApi {
+            port: 5052,
+            token_file: None,
+            options: "--keymanager --keymanager-token-file=FILE",
+        }),
         folders: &[
             "nimbus-eth2/build/data/shared_{network}_0",
             ".cache/nimbus/BeaconNode",
@@ -71,6 +98,11 @@ const PROGRAMS: [Program; 7] = [
     },
     Program {
         name: "Lodestar",
+        api: Some(ClientApi {
+            port: 5062,
+            token_file: Some("validator-db/api-token.txt"),
+            options: "--keymanager",
+        }),
         folders: &[".local/share/lodestar/{network}"],
         keys: "keystores",
         loads: Some("keystores"),
@@ -79,6 +111,7 @@ const PROGRAMS: [Program; 7] = [
     },
     Program {
         name: "Prysm",
+        api: Some(ClientApi { port: 7500, token_file: Some("auth-token"), options: "--rpc" }),
         folders: &[
             ".eth2validators/prysm-wallet-v2",
             "Library/Eth2Validators/prysm-wallet-v2",
@@ -97,6 +130,7 @@ const PROGRAMS: [Program; 7] = [
     // Its history is in a Docker volume. Deleting the keys there exports it to `validator_keys`.
     Program {
         name: "Eth Docker",
+        api: None,
         folders: &["eth-docker/.eth"],
         keys: "validator_keys",
         loads: None,
@@ -106,6 +140,7 @@ const PROGRAMS: [Program; 7] = [
     // Deposit tools write to the folder in which they were started.
     Program {
         name: "staking-deposit-cli",
+        api: None,
         folders: &[
             "validator_keys",
             "*deposit*/validator_keys",
@@ -159,9 +194,7 @@ pub(super) fn client_key_folders(home: &Path) -> Vec<PathBuf> {
     for program in PROGRAMS {
         let Some(loads) = program.loads else { continue };
         for pattern in program.folders {
-            let parts =
-                pattern.split('/').map(|part| if part.contains("{network}") { "*" } else { part });
-            let found = matching(home, &Vec::from_iter(parts).join("/"));
+            let found = matching_any_network(home, pattern);
             let data_folders = found.paths.iter().filter(|path| !path.is_file());
             folders.extend(data_folders.map(|it| it.join(loads)));
             folders.extend(found.unreadable);
@@ -172,9 +205,43 @@ pub(super) fn client_key_folders(home: &Path) -> Vec<PathBuf> {
     folders
 }
 
+/// Lists the clients' Keymanager APIs, each with the client's name. With a `folder`, it only lists
+/// the clients whose folder that could be.
+pub(crate) fn client_apis(folder: Option<&Path>) -> Vec<(&'static str, ClientApi)> {
+    let fits = |program: &&Program| {
+        let (Some(folder), Some(loads)) = (folder, program.loads) else { return true };
+        folder.ends_with(loads) || (folder != Path::new("") && folder.join(loads).is_dir())
+    };
+    PROGRAMS.iter().filter(fits).filter_map(|program| Some((program.name, program.api?))).collect()
+}
+
+/// Finds the clients' token files, without reading them. Those next to the `opened` keystores come
+/// first, and then those in the default folders.
+pub(crate) fn token_files(
+    home: Option<&Path>,
+    opened: &Path,
+) -> Vec<(&'static str, ClientApi, PathBuf)> {
+    let mut folders = Vec::new();
+    for program in &PROGRAMS {
+        let nearby = opened.ancestors().take(MAX_LEVELS).filter(|it| *it != Path::new(""));
+        folders.extend(nearby.map(|folder| (program, folder.to_owned())));
+    }
+    for (program, home) in PROGRAMS.iter().filter_map(|program| Some((program, home?))) {
+        let defaults = program.folders.iter().flat_map(|it| matching_any_network(home, it).paths);
+        folders.extend(defaults.map(|folder| (program, folder)));
+    }
+
+    let mut seen = BTreeSet::new();
+    let token_in = |(program, folder): (&Program, PathBuf)| {
+        let file = folder.join(program.api?.token_file?);
+        (file.is_file() && seen.insert(file.clone())).then_some((program.name, program.api?, file))
+    };
+    folders.into_iter().filter_map(token_in).collect()
+}
+
 /// Whether `folder` is a validator client's data folder or the subfolder with its keystores, judging
 /// by whether the client's own database is exactly where that client keeps it.
-pub(super) fn is_client_folder(folder: &Path) -> bool {
+pub(crate) fn is_client_folder(folder: &Path) -> bool {
     let Ok(folder) = std::path::absolute(folder) else { return false };
     PROGRAMS.iter().any(|program| {
         let (Some(loads), Some(database)) = (program.loads, program.histories.first()) else {
@@ -269,6 +336,12 @@ struct Matches {
 fn is_unreadable(folder: &Path) -> bool {
     std::fs::read_dir(folder)
         .is_err_and(|error| !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory))
+}
+
+/// Like [`matching`], where `{network}` stands for any network.
+fn matching_any_network(home: &Path, pattern: &str) -> Matches {
+    let parts = pattern.split('/').map(|part| if part.contains("{network}") { "*" } else { part });
+    matching(home, &Vec::from_iter(parts).join("/"))
 }
 
 /// Expands a path pattern under `home`. A component with `*` matches every name that contains the

@@ -1,11 +1,11 @@
-//! Looks for the keys that an owner says they've removed from their old validator client, just
-//! before those keys are split.
+//! Looks for validator keys in the folders that validator clients load them from.
 //!
-//! Nothing is decrypted. An empty result isn't proof, because a client can run on another computer.
+//! Nothing is decrypted. Other folders aren't searched, because a deposit tool's output or a backup
+//! may keep the keys.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use hearth_model::split::RemainingKeys;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 
@@ -16,33 +16,65 @@ use super::{KeyOrder, KeysError};
 /// The most entries that each list of the result has.
 const MAX_LISTED: usize = 20;
 
-/// Searches the folder that the keystores were `opened` from. That may only be a copy, so the
-/// clients' default folders in `home` are searched too. Blocks.
-pub fn remaining_keys(
-    opened: &Path,
-    validators: &[ValidatorPubkey],
-    home: Option<&Path>,
-) -> RemainingKeys {
-    let mut remaining = RemainingKeys::default();
-    let defaults = home.map(client_key_folders).unwrap_or_default();
-    for folder in defaults.iter().map(PathBuf::as_path).chain([opened]) {
-        if let Err(error) = search(folder, validators, &mut remaining) {
-            remaining.unchecked.push(error.to_string());
+/// The signs that a validator client may still have some keys. The folders only prove that the keys
+/// are gone if both lists are empty.
+#[derive(Default)]
+pub(crate) struct RemainingKeys {
+    /// The keystores and client settings that still have one of the validators.
+    pub(crate) files: Vec<String>,
+    /// The reasons why Hearth can't tell.
+    pub(crate) unchecked: Vec<String>,
+}
+
+/// The folders of validator clients that Hearth knows of.
+pub(crate) struct ClientFolders {
+    /// Those that were seen with the keys.
+    own: BTreeSet<PathBuf>,
+    others: Vec<PathBuf>,
+}
+
+impl ClientFolders {
+    /// Adds the default folders in `home` to the old client's `own` ones, and the folder that the
+    /// keystores were `opened` from if it's a client's. Blocks.
+    pub(crate) fn new(own: &BTreeSet<PathBuf>, opened: &Path, home: Option<&Path>) -> Self {
+        let mut others = home.map(client_key_folders).unwrap_or_default();
+        others.extend(is_client_folder(opened).then(|| opened.to_owned()));
+        others.retain(|folder| !own.contains(folder));
+        Self { own: own.clone(), others }
+    }
+
+    /// Returns the folder that `path` is in, after following links.
+    pub(crate) fn containing(&self, path: &Path) -> Option<&Path> {
+        let path = path.canonicalize().ok()?;
+        self.all().find(|folder| folder.canonicalize().is_ok_and(|it| path.starts_with(it)))
+    }
+
+    /// Searches all of the folders. Blocks.
+    pub(crate) fn search(&self, validators: &[ValidatorPubkey]) -> RemainingKeys {
+        let mut remaining = RemainingKeys::default();
+        for folder in self.all() {
+            if let Err(error) = search(folder, validators, &mut remaining) {
+                remaining.unchecked.push(error.to_string());
+            }
         }
+
+        // A client's database stays when its keys are deleted. Without it, the folder may have been
+        // moved or unmounted along with the keys.
+        if self.own.is_empty() || !self.own.iter().all(|folder| is_client_folder(folder)) {
+            remaining.unchecked.push(text!("split.remaining.noClient"));
+        }
+
+        for list in [&mut remaining.files, &mut remaining.unchecked] {
+            list.sort();
+            list.dedup();
+            list.truncate(MAX_LISTED);
+        }
+        remaining
     }
 
-    // A client's database stays when its keys are deleted. Without one, this is the output of a
-    // deposit tool or a copy, and an empty folder says nothing about the client.
-    if !is_client_folder(opened) {
-        remaining.unchecked.push(text!("split.remaining.noClient", folder = opened.display()));
+    fn all(&self) -> impl Iterator<Item = &Path> {
+        self.own.iter().chain(&self.others).map(PathBuf::as_path)
     }
-
-    for list in [&mut remaining.files, &mut remaining.unchecked] {
-        list.sort();
-        list.dedup();
-        list.truncate(MAX_LISTED);
-    }
-    remaining
 }
 
 fn search(
@@ -51,19 +83,26 @@ fn search(
     remaining: &mut RemainingKeys,
 ) -> Result<(), KeysError> {
     let mut found = Found::in_folder(folder, KeyOrder::Any)?;
+    let is_wanted = |validator| validators.contains(&validator);
 
     // Lighthouse's settings can name a keystore in any folder, or a remote signer.
     for (validator, settings) in &found.settings.validators {
-        if validators.contains(validator) {
+        if is_wanted(*validator) {
             remaining.files.push(settings.display().to_string());
         }
     }
 
+    // A damaged keystore must not hide the others.
+    let keystores = found.any().inspect_err(|_| {
+        let stating = found.files.iter().filter(|file| file.stated_key().is_some_and(is_wanted));
+        remaining.files.extend(stating.map(|file| file.path.display().to_string()));
+    })?;
+
     // A disabled keystore counts too, because it takes only one setting to make it sign again.
-    for keystore in found.any()? {
+    for keystore in keystores {
         let path = keystore.file.path.display();
         match keystore.stated {
-            Some(validator) if validators.contains(&validator) => {
+            Some(validator) if is_wanted(validator) => {
                 remaining.files.push(path.to_string());
             }
             Some(_) => {}
@@ -115,10 +154,13 @@ mod tests {
             fs::write(path, content).unwrap();
         }
 
-        /// Returns the files and the reasons, with paths that are relative to this directory.
+        /// Returns the files and the reasons, with paths that are relative to this directory. The
+        /// keys were once seen in `opened`.
         fn look(&self, opened: &str) -> [Vec<String>; 2] {
             let home = self.0.path();
-            let found = remaining_keys(&home.join(opened), &[validator_of(&key(1))], Some(home));
+            let folders =
+                ClientFolders::new(&[home.join(opened)].into(), Path::new(""), Some(home));
+            let found = folders.search(&[validator_of(&key(1))]);
             let prefix = format!("{}{}", home.display(), std::path::MAIN_SEPARATOR);
             let relative = |text: &String| text.replace(&prefix, "").replace('\\', "/");
             [found.files, found.unchecked].map(|list| list.iter().map(relative).collect())
@@ -145,6 +187,15 @@ mod tests {
             home.write(path, keystore(1));
             assert_eq!(home.look("opened"), [vec![path], vec![]]);
         }
+    }
+
+    #[test]
+    fn damaged_keystore_does_not_hide_the_key() {
+        let home = Home::new();
+        let path = format!("{LIGHTHOUSE}/0x01/voting-keystore.json");
+        home.write(&format!("{LIGHTHOUSE}/0x00/voting-keystore.json"), "{");
+        home.write(&path, keystore(1));
+        assert_eq!(home.look(LIGHTHOUSE)[0], [path]);
     }
 
     #[test]
@@ -181,8 +232,7 @@ mod tests {
             fs::create_dir_all(home.0.path().join(opened)).unwrap();
             home.write(history, "");
             let [_, unchecked] = home.look(opened);
-            let warning = format!("{opened} doesn't look like a validator client's");
-            let warns = unchecked.iter().any(|it| it.starts_with(&warning));
+            let warns = unchecked.contains(&text!("split.remaining.noClient"));
             assert_eq!(warns, !is_of_client, "{opened} with {history}: {unchecked:?}");
         }
     }
@@ -210,7 +260,7 @@ mod tests {
                 "copy/notes.txt",
                 String::new(),
                 "copy",
-                "copy doesn't look like a validator client's",
+                "it can't see a validator client's own folder",
             ),
             ("copy/notes.txt", String::new(), "moved", "cannot read moved"),
             ("a/keystore-0.json", "{".to_owned(), "a", "a/keystore-0.json: "),
