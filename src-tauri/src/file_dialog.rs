@@ -13,6 +13,8 @@ use tokio::sync::oneshot;
 pub(crate) enum Wanted {
     /// Existing file.
     File,
+    /// One or more existing files.
+    Files,
     /// Existing folder.
     Folder,
     /// New file, with a suggested name.
@@ -20,7 +22,7 @@ pub(crate) enum Wanted {
 }
 
 /// Opens the dialog for a [`Wanted`] request. Returns the selected path, or `null` if the owner
-/// didn't select one or it isn't valid Unicode.
+/// didn't select one or it isn't valid Unicode. For [`Wanted::Files`], it returns a list of paths.
 pub(crate) async fn choose(app: &AppHandle, request: Value) -> Result<Value, UiError> {
     let wanted: Wanted = serde_json::from_value(request)
         .map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
@@ -31,20 +33,26 @@ pub(crate) async fn choose(app: &AppHandle, request: Value) -> Result<Value, UiE
     }
 
     let (sender, receiver) = oneshot::channel();
-    let chosen = move |path: Option<FilePath>| drop(sender.send(path));
+    let send_one = |sender: oneshot::Sender<Option<Value>>| {
+        move |path: Option<FilePath>| drop(sender.send(path.and_then(path_text).map(Value::String)))
+    };
     match wanted {
-        Wanted::File => dialog.pick_file(chosen),
-        Wanted::Folder => dialog.pick_folder(chosen),
-        Wanted::NewFile { name } => dialog.set_file_name(name).save_file(chosen),
+        Wanted::File => dialog.pick_file(send_one(sender)),
+        Wanted::Files => dialog.pick_files(move |paths| {
+            let texts: Option<Vec<String>> =
+                paths.and_then(|paths| paths.into_iter().map(path_text).collect());
+            drop(sender.send(texts.map(Value::from)));
+        }),
+        Wanted::Folder => dialog.pick_folder(send_one(sender)),
+        Wanted::NewFile { name } => dialog.set_file_name(name).save_file(send_one(sender)),
     }
 
     // The owner may have closed the dialog without selecting anything.
-    let Ok(Some(selected)) = receiver.await else { return Ok(Value::Null) };
-    let Ok(path) = selected.into_path() else { return Ok(Value::Null) };
-    match path.into_os_string().into_string() {
-        Ok(path) => Ok(Value::String(path)),
-        Err(_not_unicode) => Ok(Value::Null),
-    }
+    Ok(receiver.await.ok().flatten().unwrap_or(Value::Null))
+}
+
+fn path_text(selected: FilePath) -> Option<String> {
+    selected.into_path().ok()?.into_os_string().into_string().ok()
 }
 
 #[cfg(test)]
@@ -54,9 +62,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn page_can_request_three_types_of_path() {
+    fn page_can_request_four_types_of_path() {
         let read = |value| serde_json::from_value::<Wanted>(value).ok();
         assert_eq!(read(json!({"what": "file"})), Some(Wanted::File));
+        assert_eq!(read(json!({"what": "files"})), Some(Wanted::Files));
         assert_eq!(read(json!({"what": "folder"})), Some(Wanted::Folder));
         assert_eq!(
             read(json!({"what": "new_file", "name": "a"})),

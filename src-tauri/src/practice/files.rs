@@ -57,6 +57,8 @@ impl PracticeFiles {
     pub(super) fn choose(&self, wanted: &Wanted) -> Option<String> {
         let path = match wanted {
             Wanted::File => self.latest_backup()?,
+            // Only keystores are chosen in this way, and a practice run takes none.
+            Wanted::Files => return None,
             Wanted::Folder => self.0.clone(),
             Wanted::NewFile { name } => self.unused_path(name),
         };

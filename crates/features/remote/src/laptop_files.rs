@@ -20,6 +20,7 @@ use tempfile::NamedTempFile;
 use tokio::sync::RwLock;
 
 use crate::content::{blocking, read, sheet_of};
+use crate::keystores::pack_keystores;
 use crate::session::Session;
 use crate::wire::{Ask, Download, Source};
 
@@ -57,7 +58,11 @@ impl LaptopFiles {
 
     /// Returns the path in a request's `field`, if it has been granted this access.
     pub fn chosen(&self, request: &Value, field: &str, access: Access) -> Result<PathBuf, UiError> {
-        let path = PathBuf::from(request.get(field).and_then(Value::as_str).unwrap_or_default());
+        self.chosen_path(request.get(field), access)
+    }
+
+    fn chosen_path(&self, path: Option<&Value>, access: Access) -> Result<PathBuf, UiError> {
+        let path = PathBuf::from(path.and_then(Value::as_str).unwrap_or_default());
         let known = self.allowed().get(&(path, access)).map(|(path, _)| path.clone());
         known.ok_or_else(|| UiError {
             message: text!("remote.notChosen.message"),
@@ -95,6 +100,7 @@ impl LaptopFiles {
                 replace(&mut reply, "path", shown(&path));
                 Ok(reply)
             }
+            Paths::KeystoresFromApp => self.call_with_keystores(session, command, request).await,
             Paths::ToApp(field, kind) => {
                 self.call_and_save(session, command, request, field, kind).await
             }
@@ -118,7 +124,7 @@ impl LaptopFiles {
     ) -> Result<Option<PathBuf>, UiError> {
         self.save(to, session.fetch(Source::Download(download), download.kind.max_bytes()).await?)
             .await?;
-        // Let the file be uploaded again, so that the owner can test a backup.
+        // Let the file be uploaded again, so that a backup or a copy of keys can be tested.
         self.allow(to, Access::Read);
 
         let mut sheet = None;
@@ -142,6 +148,30 @@ impl LaptopFiles {
         self.save(to, session.fetch(Source::Named(from.to_owned()), MAX_FILE_BYTES).await?).await
     }
 
+    /// Runs a command that reads keystores. They're on the server only until the node has replied.
+    async fn call_with_keystores(
+        &self,
+        session: &Session,
+        command: &str,
+        mut request: Value,
+    ) -> Result<Value, UiError> {
+        let files = request.get("files").and_then(Value::as_array).into_iter().flatten();
+        let files: Vec<PathBuf> = files
+            .map(|file| self.chosen_path(Some(file), Access::Read))
+            .collect::<Result<_, _>>()?;
+        let archive = blocking(ErrorCode::FileRefused, move || pack_keystores(&files)).await;
+        let archive = archive
+            .map_err(|error| UiError::value_refused(error.details.unwrap_or(error.remedy)))?;
+
+        let upload = session.upload(FileKind::Keystores, archive).await?;
+        if let Some(fields) = request.as_object_mut() {
+            fields.insert("folder".into(), json!(upload.path));
+        }
+        let reply = session.call(command, request).await;
+        upload.delete().await;
+        reply
+    }
+
     /// Runs a command whose output belongs on the laptop. The node writes it to the server's
     /// transfer folder, and it's downloaded from there.
     async fn call_and_save(
@@ -153,7 +183,7 @@ impl LaptopFiles {
         kind: FileKind,
     ) -> Result<Value, UiError> {
         let id = getrandom::u32().map_err(|error| UiError::because(ErrorCode::Internal, error))?;
-        let path = if kind == FileKind::CeremonyFiles {
+        let path = if kind.is_saved_as_archive() {
             self.chosen(&request, field, Access::Fill)?
                 .join(kind.name())
                 .with_extension(format!("{id:08x}.zip"))
@@ -182,7 +212,7 @@ impl LaptopFiles {
         };
 
         let sheet = self.finish(session, download, &path).await.map_err(not_saved)?;
-        if kind == FileKind::Backup {
+        if matches!(kind, FileKind::Backup | FileKind::KeyCopy) {
             replace(&mut reply, "path", shown(&path));
             replace(&mut reply, "sheet", sheet.as_deref().map_or(Value::Null, shown));
         }

@@ -15,6 +15,7 @@
 //!          outage.rs           decides when an outage deserves a notification
 //! both     wire.rs             the messages
 //!          content.rs          files in memory, and archives
+//!          keystores.rs        the keystores that are sent for a split
 //! server   serve.rs            `hearth remote`
 //!          transfer_folder.rs  holds files in transit
 //! ```
@@ -31,6 +32,7 @@
 pub mod askpass;
 mod content;
 mod destination;
+mod keystores;
 mod laptop_files;
 mod link;
 mod outage;

@@ -5,6 +5,7 @@ use std::future::{pending, poll_fn};
 
 use hearth_api::error::ErrorCode;
 use hearth_api::message::{Hello, Role, ServerMessage};
+use hearth_api::paths::FileKind;
 use serde_json::{Value, json};
 use tokio::io::{AsyncWriteExt, copy, duplex, repeat};
 use tokio::sync::watch;
@@ -12,9 +13,11 @@ use tokio_util::compat::FuturesAsyncReadCompatExt;
 use yamux::Mode;
 
 use crate::content::{Header, send_file};
+use crate::keystores::pack_keystores;
 use crate::link::keep_pinging;
 use crate::serve::reply;
 use crate::ssh::after_marker;
+use crate::transfer_folder::TransferFolder;
 use crate::wire::{Ask, Stream, multiplex, now_ms, receive, send};
 use crate::{Access, LaptopFiles, LinkState, Phase, ProblemKind, Session};
 
@@ -90,6 +93,50 @@ async fn only_the_owner_chooses_paths_of_the_laptop() {
         assert_eq!(call("practise_restore", path).await.unwrap_err().code, ErrorCode::ValueRefused);
     }
     assert_eq!(std::fs::read_to_string(&other).unwrap(), "private");
+}
+
+// Shows: chosen-keystores
+#[tokio::test]
+async fn server_gets_only_the_chosen_keystores_and_only_for_one_request() {
+    let laptop = tempfile::tempdir().unwrap();
+    let write = |name: &str, content: &[u8]| {
+        let path = laptop.path().join(name);
+        std::fs::write(&path, content).unwrap();
+        path
+    };
+    let keystore =
+        |number: u8| json!({"pubkey": format!("{number:096x}"), "crypto": {}}).to_string();
+    let keystores =
+        (0..18).map(|number| write(&format!("{number}.json"), keystore(number).as_bytes()));
+    let [chosen, more @ .., other] = &Vec::from_iter(keystores)[..] else { unreachable!() };
+    let password = write("chosen.txt", b"the password");
+    let wallet = write("all-accounts.keystore.json", br#"{"crypto": {}}"#);
+    let copy = vec![("../a.json".into(), keystore(0).into()), ("a.txt".into(), b"secret".to_vec())];
+    let copy = write("copy.zip", &crate::pack(copy).unwrap());
+
+    let files = LaptopFiles::default();
+    let too_many = Vec::from_iter(more.iter().chain([chosen]));
+    for file in too_many.iter().copied().chain([&password, &wallet]) {
+        files.allow(file, Access::Read);
+    }
+    // This server fails every request with another code.
+    let session = server(|_, _| async {});
+    for refused in [vec![other], vec![chosen, &password], vec![&wallet], too_many] {
+        let sent = files.call(&session, "open_keystores", json!({"files": refused})).await;
+        assert_eq!(sent.unwrap_err().code, ErrorCode::ValueRefused, "{refused:?}");
+    }
+
+    let home = tempfile::tempdir().unwrap();
+    let transfers = TransferFolder::next_to(&home.path().join("hearth"));
+    for file in [chosen.clone(), copy] {
+        let archive = pack_keystores(&[file]).unwrap();
+        let (upload, folder) = transfers.upload(FileKind::Keystores, &archive).unwrap();
+        let stored = std::fs::read_to_string(folder.join(format!("keystore-0x{:096}.json", 0)));
+        assert_eq!((stored.unwrap(), folder.read_dir().unwrap().count()), (keystore(0), 1));
+
+        drop(upload);
+        assert!(!folder.exists());
+    }
 }
 
 // Shows: hostile-server

@@ -14,6 +14,7 @@ use hearth_text::text;
 use tempfile::TempDir;
 
 use crate::content::{pack, read, sheet_of};
+use crate::keystores::unpack_keystores;
 use crate::wire::{Download, Source};
 
 /// The prefix of an upload's subfolder.
@@ -36,12 +37,17 @@ impl TransferFolder {
         }
     }
 
-    /// Stores an uploaded file, which exists until the returned folder is dropped.
+    /// Stores an uploaded file, which exists until the returned folder is dropped. Keystores arrive
+    /// as an archive, and become a folder.
     pub(crate) fn upload(&self, kind: FileKind, content: &[u8]) -> io::Result<(TempDir, PathBuf)> {
         self.create()?;
         let place = TempDir::with_prefix_in(UPLOAD, &self.path)?;
         let path = place.path().join(kind.name());
-        create(&path, content, 0o600)?;
+        if kind == FileKind::Keystores {
+            unpack_keystores(content, &path)?;
+        } else {
+            create(&path, content, 0o600)?;
+        }
         Ok((place, path))
     }
 
@@ -147,14 +153,11 @@ impl TransferFolder {
         self.path.join(format!("{id}-{}", kind.name()))
     }
 
-    /// The path that the node writes a download to. Ceremony files fill the subfolder itself.
+    /// The path that the node writes a download to. The files of an archive fill the subfolder
+    /// itself.
     fn target(&self, download: Download) -> PathBuf {
         let place = self.place(download);
-        if download.kind == FileKind::CeremonyFiles {
-            place
-        } else {
-            place.join(download.kind.name())
-        }
+        if download.kind.is_saved_as_archive() { place } else { place.join(download.kind.name()) }
     }
 }
 

@@ -176,7 +176,7 @@ impl Server {
     /// Opens the file dialog, and allows the access that the dialog asked for on the chosen path.
     async fn choose(&self, app: &AppHandle, request: Value) -> Result<Value, UiError> {
         let access = match parse(request.clone())? {
-            Wanted::File => Access::Read,
+            Wanted::File | Wanted::Files => Access::Read,
             // `Fill` lets the app create an archive in the folder.
             Wanted::Folder => Access::Fill,
             Wanted::NewFile { name } if is_safe_file_name(&name) => Access::Create,
@@ -184,7 +184,8 @@ impl Server {
         };
 
         let chosen = choose(app, request).await?;
-        if let Some(path) = chosen.as_str() {
+        let paths = chosen.as_array().map_or(std::slice::from_ref(&chosen), Vec::as_slice);
+        for path in paths.iter().filter_map(Value::as_str) {
             self.chosen_files.allow(Path::new(path), access);
         }
         Ok(chosen)
