@@ -18,23 +18,27 @@ use hearth_api::forming::{
     ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SeatCheckKind, SetDefinitionRequest,
     SetReadyRequest, TakeSeatRequest,
 };
+use hearth_api::old_client::{OldClientView, RemovalStep};
 use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
-use hearth_api::split::OpenKeystoresRequest;
+use hearth_api::split::{OldClientAction, OldClientRequest, OpenKeystoresRequest};
 use hearth_api::stake::StakeRequest;
 use hearth_crypto::bls::{PublicKey, SecretKey};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
+use hearth_sim::validator_client::{Behavior, MockValidatorClient};
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, Running, STATE_POLL_INTERVAL, TIMEOUT, free_ports, hearth,
     new_chain, open_window, output_text, run, wait_for_view, workspace, write_keystores,
     write_teku_history,
 };
-use hearth_types::ValidatorPubkey;
+use hearth_types::{Epoch, ValidatorPubkey};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
 const NAMES: [&str; 4] = ["Sam", "Maya", "Priya", "Tomás"];
 const SET_BEACON_NODE: &str = "hearth config set beacon-nodes URL";
+const OLD_FEE_RECIPIENT: &str = "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359";
+const COPY_PASSWORD: &str = "granite walrus umbrella 58";
 
 /// Operator with a node and a connection as the app has it.
 pub(crate) struct Owner {
@@ -146,8 +150,7 @@ impl Lobby {
     /// All operators are ready, and Sam starts the ceremony.
     pub(crate) async fn start_ceremony(&mut self) {
         self.get_ready().await;
-        let request =
-            BeginCeremonyRequest { keys_removed: Some(true), ..BeginCeremonyRequest::default() };
+        let request = BeginCeremonyRequest::default();
         self.all[0].window.begin_ceremony(request).await.expect("all are ready");
     }
 
@@ -245,12 +248,13 @@ impl Owner {
     }
 
     pub(crate) async fn follow(&mut self, beacon: &Server) {
-        self.follow_url(beacon.url()).await;
+        self.follow_urls(beacon.url(), None).await;
     }
 
-    async fn follow_url(&mut self, url: String) {
+    async fn follow_urls(&mut self, beacon: String, execution_client: Option<String>) {
         let choice = ChangeSettingsRequest {
-            beacon_nodes: Some(vec![url]),
+            beacon_nodes: Some(vec![beacon]),
+            execution_client,
             ..ChangeSettingsRequest::default()
         };
         self.window.change_settings(choice).await.expect("it is accepted");
@@ -310,8 +314,16 @@ impl Owner {
         }
     }
 
-    /// Tries to start the ceremony without any confirmation, until the node refuses it for this
-    /// reason.
+    async fn old_client(
+        &mut self,
+        validator: ValidatorPubkey,
+        action: OldClientAction,
+    ) -> Result<OldClientView, UiError> {
+        let request = OldClientRequest { validators: vec![validator], action };
+        Ok(self.window.old_client(request).await?.client)
+    }
+
+    /// Tries to start the ceremony, until the node refuses it for this reason.
     async fn cannot_begin(&mut self, reason: &str) {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -348,11 +360,12 @@ impl Owner {
 
     /// Starts `hearth cluster continue` in a terminal, and types these lines. It needs `script` of
     /// util-linux.
-    fn continue_in_terminal(&self, lines: &str) -> Running {
-        let line = r#"printf %s "$TYPED" | script -qec '"$PROGRAM" cluster continue --data-dir "$FOLDER"' /dev/null"#;
+    fn continue_in_terminal(&self, options: &str, lines: &str) -> Running {
+        let line = r#"printf %s "$TYPED" | script -qec '"$PROGRAM" cluster continue $OPTIONS --data-dir "$FOLDER"' /dev/null"#;
         let mut command = Command::new("sh");
         command
             .args(["-c", line])
+            .env("OPTIONS", options)
             .env("TYPED", lines)
             .env("PROGRAM", hearth())
             .env("FOLDER", &self.folder);
@@ -377,7 +390,7 @@ fn split_of_the_manual() -> String {
     let options = options.replace("~/.lighthouse/hoodi", "solo").replace("hoodi", "devnet");
     format!(
         "{} --password-file typed --address 127.0.0.1:1",
-        options.replace("1234567,1234568", "0").replace("0x…", BURN_ADDRESS)
+        options.replace("1234567,1234568", "0")
     )
 }
 
@@ -409,12 +422,12 @@ fn add_disabled_validator(chain: &SharedChain, folder: &Path, key: SecretKey) {
         .deposits()
         .set_credentials(ValidatorPubkey::new(key.public_key().to_bytes()), credentials);
 
-    write_keystores(folder, &[key], "the password");
+    write_keystores(folder, &[key], COPY_PASSWORD);
     let settings = "- enabled: false\n  voting_keystore_path: keystore-0.json\n";
     std::fs::write(folder.join("validator_definitions.yml"), settings).expect("the folder is ours");
 }
 
-// Shows: split-history
+// Shows: split-history, split-after-removal
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     let mut lobby = Lobby::new().await;
@@ -432,10 +445,18 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     let (proxy, is_stalled) = finality_proxy(&beacon).await;
     let root = chain.lock().spec().genesis_validators_root;
     write_teku_history(&folder, root, known, 1);
+
+    let client = MockValidatorClient::start(Behavior::Lodestar, &[known, unknown], root);
+    client.set_fee_recipient(known, OLD_FEE_RECIPIENT.parse().ok());
+    client.set_graffiti(known, "solo since 2020");
+    let keystore = folder.join("keystore-0.json");
+    client.owns_file(known, &keystore);
+    std::fs::write(lobby.place.path().join("token"), client.token()).expect("the folder is ours");
+
     let open = |password: &str| OpenKeystoresRequest {
         folder: folder.display().to_string(),
         password: Some(password.into()),
-        validator: None,
+        ..OpenKeystoresRequest::default()
     };
     let sam = &mut lobby.all[0];
     let blind = sam.window.open_keystores(open("the password")).await.expect("they open");
@@ -443,7 +464,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         matches!(&blind.left_out[..], [reason] if reason.contains(SET_BEACON_NODE)),
         "{blind:?}"
     );
-    sam.follow_url(proxy).await;
+    sam.follow_urls(proxy, Some(beacon.execution_url())).await;
     let wrong = sam.window.open_keystores(open("another one")).await.expect_err("it opens nothing");
     assert!(wrong.remedy.starts_with("Couldn't find a password that unlocks"), "{wrong:?}");
     let opened = sam.window.open_keystores(open("the password")).await.expect("they open");
@@ -468,9 +489,17 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     sam.takes(&withdrawn[0]).await.expect("only the organizer knows that it's withdrawn");
     sam.sees("that nobody responds", |forming| forming.trouble.is_some()).await;
 
-    sam.create(&split_of_the_manual()).wait_for("hearth://join/");
+    // The fee recipient is the old client's, and never a default.
+    assert_ends(sam.create(&split_of_the_manual()), false, &["--fee-recipient"]);
+    let api = format!("--keymanager-url {} --keymanager-token-file token", client.address());
+    let mut create = sam.create(&format!("{} {api}", split_of_the_manual()));
+    create.wait_for("hearth://join/");
+    let shown = create.log();
+    assert!(shown.contains(OLD_FEE_RECIPIENT) && shown.contains("solo since 2020"), "{shown}");
+    drop(create);
     let planned = sam.sees("the plan", |_| true).await.plan;
     assert_eq!((planned.split, planned.withdrawal_address), (vec![known], BURN_ADDRESS.to_owned()));
+    assert_eq!(planned.fee_recipient, OLD_FEE_RECIPIENT);
     // The command cannot choose a port that stays free during the restart.
     assert_ends(sam.cluster("cancel"), true, &["Invitation canceled."]);
     sam.window.open_keystores(open("the password")).await.expect("they open");
@@ -486,6 +515,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
             PlanClusterRequest { withdrawal_address: other_address, ..plan.clone() },
             "their network and withdrawal address",
         ),
+        (PlanClusterRequest { fee_recipient: String::new(), ..plan.clone() }, "never chooses"),
     ] {
         let refused = sam.window.plan_cluster(wrong).await.expect_err(reason);
         assert!(refused.remedy.contains(reason), "{refused:?}");
@@ -495,7 +525,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     assert!(blind.remedy.contains(SET_BEACON_NODE), "{blind:?}");
     // Each joiner takes the seat right after choosing a beacon node, while it's still connecting.
     for (friend, link) in lobby.all[1..].iter_mut().zip(links) {
-        friend.follow(&beacon).await;
+        friend.follow_urls(beacon.url(), Some(beacon.execution_url())).await;
         friend.takes(&link).await.expect("it waits for its beacon node");
     }
     // The app saves the nickname right before it takes a seat, which must not cause a reconnection.
@@ -509,7 +539,57 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     assert_eq!(log.matches("connected to beacon node").count(), 1, "{log}");
     assert!(seen.iter().all(|one| one.plan.split == [known] && !one.needs_keystores), "{seen:#?}");
     lobby.agree().await;
+    lobby.get_ready().await;
+
+    // Neither an empty folder nor a stopped client shows that the key is gone.
+    let hidden = lobby.place.path().join("hidden");
+    let copy = lobby.place.path().join("copy");
     let sam = &mut lobby.all[0];
+    std::fs::rename(&keystore, &hidden).expect("the folder is ours");
+    sam.cannot_begin("gone from your old validator client").await;
+    client.stop();
+    sam.cannot_begin("gone from your old validator client").await;
+    if cfg!(target_os = "linux") {
+        assert_ends(
+            sam.continue_in_terminal("--old-client-is-gone", "absent.json\n"),
+            false,
+            &["Teku's history", "can't be used", "hasn't been started"],
+        );
+    }
+    std::fs::rename(&hidden, &keystore).expect("the folder is ours");
+    client.start_again();
+
+    let delete = || OldClientAction::Delete;
+    sam.old_client(known, delete()).await.expect_err("there is no copy");
+    let place = || copy.display().to_string();
+    let password = || COPY_PASSWORD.into();
+    for step in [
+        OldClientAction::WriteCopy { folder: place(), password: password() },
+        OldClientAction::ReopenCopy { folder: place(), files: Vec::new(), password: password() },
+    ] {
+        sam.old_client(known, step).await.expect("the copy opens");
+    }
+
+    is_stalled.store(true, Ordering::SeqCst);
+    sam.cannot_begin("isn't finalizing").await;
+    let refused = sam.old_client(known, delete()).await.expect_err("the split would be refused");
+    assert!(refused.remedy.contains("isn't finalizing"), "{refused:?}");
+    is_stalled.store(false, Ordering::SeqCst);
+    assert!(client.keys().contains(&known));
+
+    assert!(sam.old_client(known, delete()).await.expect("it's deleted").can_put_back);
+    assert!(client.keys() == [unknown] && !keystore.exists());
+    let put_back =
+        || OldClientAction::PutBack { folder: place(), files: Vec::new(), password: password() };
+    sam.old_client(known, put_back()).await.expect("no share has left");
+    assert!(client.keys().contains(&known));
+
+    // The old client has voted since its keystores were opened.
+    client.set_signed(known, Epoch::new(0), Epoch::new(3));
+    let deleted = sam.old_client(known, delete()).await.expect("it's deleted");
+    assert_eq!(deleted.step, RemovalStep::StopClient);
+    sam.cannot_begin("gone from your old validator client").await;
+
     sam.restart().await;
     sam.sees("that the key is forgotten", |forming| forming.needs_keystores).await;
     let early = sam
@@ -522,35 +602,29 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     sam.window.stake(StakeRequest { validator: "0".into() }).await.expect("it connects again");
     lobby.get_ready().await;
     let sam = &mut lobby.all[0];
-    add_disabled_validator(&chain, &folder.join("more"), lower);
-    assert_ends(sam.create(keystores), false, &["1 was skipped", "is disabled", "in a terminal"]);
-    let early = sam
-        .window
-        .begin_ceremony(BeginCeremonyRequest::default())
-        .await
-        .expect_err("the old client runs");
-    assert!(early.remedy.contains("old validator client"), "{early:?}");
-    is_stalled.store(true, Ordering::SeqCst);
-    sam.cannot_begin("isn't finalizing").await;
-    is_stalled.store(false, Ordering::SeqCst);
-    // The old client has voted since its keystores were opened. Its history names no chain, like
-    // that of Lighthouse.
-    write_teku_history(&folder, None, known, 3);
-    if cfg!(target_os = "linux") {
-        assert_ends(
-            sam.continue_in_terminal("yes\n"),
-            false,
-            &["validator 0 ", "solo", "will be slashed", "still there", "hasn't been started"],
-        );
-        std::fs::remove_file(folder.join("keystore-0.json")).expect("the folder is ours");
-        assert_ends(
-            sam.continue_in_terminal("keys removed\nabsent.json\n\n"),
-            true,
-            &["can't be used", "Every operator has", "Don't make a deposit"],
-        );
-    } else {
-        lobby.start_ceremony().await;
-    }
+    add_disabled_validator(&chain, &copy.join("more"), lower);
+    std::fs::write(copy.with_file_name("typed"), COPY_PASSWORD).expect("the folder is ours");
+    let mut create = sam.create("--split-keys-dir copy --password-file typed");
+    create.wait_for("Stop the old validator client");
+    client.stop();
+    create.wait_for("Start the old validator client");
+    client.start_again();
+    assert_ends(
+        create,
+        true,
+        &[
+            "1 was skipped",
+            "is disabled",
+            "Leave the old client running",
+            "Every operator has",
+            "Don't make a deposit",
+        ],
+    );
+
+    let settings = std::fs::read_to_string(sam.folder.join("settings.toml")).expect("it exists");
+    assert!(settings.contains("solo since 2020"), "{settings}");
+    sam.old_client(known, put_back()).await.expect_err("the friends have their shares");
+    assert_eq!(client.keys(), [unknown]);
     assert_eq!(lobby.formed().await.validators, [known.to_string()]);
     wait_for_view(&mut lobby.all[3].window, "an attestation on the chain", |view| {
         let mut strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);

@@ -53,10 +53,11 @@ pub(crate) enum Part {
     Reth,
     /// The owner's wallet changes the stake, also through a Safe.
     Stake,
-    /// A validator of Prysm's client is split among a cluster, in the window.
+    /// A validator is taken out of Prysm's client, and split among a cluster. Then the same with
+    /// lodestar, if the folder has it.
     Splitting,
-    /// Such a validator is consolidated into a cluster, in the window. Then the owner forces the
-    /// exit.
+    /// A validator of Prysm's client is consolidated into a cluster, in the window. Then the owner
+    /// forces the exit.
     Moving,
     /// Four friends share a stake, from the plan to the last payout.
     Shared,

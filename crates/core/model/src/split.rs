@@ -5,6 +5,7 @@
 use hearth_types::{ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
+use crate::old_client::{FoundClient, OldClientAccess, OldClientView};
 use crate::secret::Secret;
 
 /// Looks for keystores in the folders that validator clients and deposit tools use by default.
@@ -39,33 +40,63 @@ pub struct KeystorePlace {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeysToRemove {
-    /// The folder from which the node opened the keystores.
-    pub folder: String,
+    /// The folder from which the node opened the keystores. `None` if the app sent them.
+    pub folder: Option<String>,
     /// The validators whose index a beacon node reported when the keystores were opened. The
     /// cluster definition has the public keys of all validators.
     pub validators: Vec<SplitValidator>,
 }
 
-/// Looks for keys that the owner says they've removed from the old validator client.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+/// One step of taking keys out of the old validator client, before they're split for a cluster or
+/// for SSV operators.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
-#[serde(deny_unknown_fields)]
-pub struct RemainingKeysRequest {
-    /// The folder from which the keystores were opened. The clients' default folders are always
-    /// searched as well.
-    pub folder: String,
+pub struct OldClientRequest {
     #[cfg_attr(feature = "typescript", ts(type = "Array<string>"))]
     pub validators: Vec<ValidatorPubkey>,
+    #[serde(flatten)]
+    pub action: OldClientAction,
 }
 
-/// The signs that an old validator client may still have keys that are about to be split.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+/// The steps, in their usual order. `folder` and `files` are as in [`OpenKeystoresRequest`].
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
-pub struct RemainingKeys {
-    /// The keystores and client settings that still have one of the validators.
-    pub files: Vec<String>,
-    /// A message for each place that couldn't be checked.
-    pub unchecked: Vec<String>,
+#[serde(tag = "action", rename_all = "snake_case")]
+pub enum OldClientAction {
+    /// Looks for a Keymanager API on the usual ports of the node's computer. Sends no token.
+    Find,
+    /// Connects to the Keymanager API that the owner has confirmed, and reads the validators' fee
+    /// recipient and graffiti.
+    Connect { access: OldClientAccess },
+    /// Writes an encrypted copy of the open keystores to a new or empty folder.
+    WriteCopy { folder: String, password: Secret },
+    /// Checks that the copy opens. The node deletes no key before that.
+    ReopenCopy { folder: String, files: Vec<String>, password: Secret },
+    /// Looks for a block that the validators would miss if their keys were deleted now.
+    CheckBlocks,
+    /// Deletes the keys through the Keymanager API, unless there's such a block.
+    Delete,
+    /// States that the old client no longer exists.
+    StateGone,
+    /// Looks for the keys in the old client and its folders.
+    Check,
+    /// Imports the copy and the signing history into the old client.
+    PutBack { folder: String, files: Vec<String>, password: Secret },
+}
+
+/// The result of an [`OldClientAction`].
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct OldClientReply {
+    pub client: OldClientView,
+    /// The clients that `find` has found.
+    pub found: Vec<FoundClient>,
+    /// Set by `find`: how to turn the Keymanager API on.
+    pub how_to_enable: Option<String>,
+    /// Set by `check_blocks` and `delete`: why the keys can't be deleted yet. Try again later.
+    pub block_ahead: Option<String>,
+    /// Set by `write_copy`: where the copy is.
+    pub path: Option<String>,
 }
 
 /// Signing history of the old validator client, as the organizer of a split sees it.
@@ -108,6 +139,9 @@ pub struct FoundHistory {
 pub struct OpenKeystoresRequest {
     /// Folder with the keystores, and possibly their passwords.
     pub folder: String,
+    /// Keystores on the app's computer, if the node runs on a server. The app sends these, and sets
+    /// `folder` to their place on the server, which only exists during the request.
+    pub files: Vec<String>,
     /// Password to try besides those in the folder.
     pub password: Option<Secret>,
     /// Validator whose withdrawal address the cluster gets. Default: the first one that can be
@@ -129,15 +163,10 @@ pub struct OpenKeystoresReply {
     /// A sentence for each validator that can't be split, and for each unused file that may contain
     /// a key.
     pub left_out: Vec<String>,
-    /// Sentences about a risk of the split, or about a check that the node could not make.
+    /// Sentences about a risk of the split.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub warning: Option<String>,
-    /// Whether the validators may belong to a staking pool. The user must then enter the fee
-    /// recipient, instead of getting a default. `warning` explains why.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    #[cfg_attr(feature = "typescript", ts(as = "Option<bool>", optional))]
-    pub needs_fee_recipient: bool,
 }
 
 /// Validator that can be split.

@@ -19,10 +19,12 @@ mod keystores;
 mod lobby;
 mod lobby_connection;
 mod named;
+mod old_clients;
 mod old_history;
 mod own_cluster;
 mod plan_refusal;
 mod reach;
+mod removal;
 mod requests;
 mod route_search;
 mod routes;
@@ -39,9 +41,9 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{
-    AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, FormingReply, InviteReply,
-    LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, ReadInviteRequest,
-    SaveInviteRequest, SetDefinitionRequest, TakeSeatRequest,
+    AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, Forming, FormingReply,
+    InviteReply, LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest,
+    ReadInviteRequest, SaveInviteRequest, SetDefinitionRequest, TakeSeatRequest,
 };
 use hearth_api::lido::Lido;
 use hearth_api::reach::SetReachRequest;
@@ -54,8 +56,10 @@ use hearth_settings::obol_relays::relay_learns;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, Networks, Root, ValidatorPubkey};
 pub use input::own_name;
-use keystores::{Keystores, OpenedFolder, OpenedKeys, pick_keys};
+use keystores::{Keys, Keystores, OpenedFolder, OpenedKeys, pick_keys};
 use lobby::Lobby;
+pub use old_clients::OldClients;
+use old_history::HistorySource;
 use plan_refusal::PlanRefusal;
 pub use requests::{ChangeRequests, requests_change};
 pub use split_guard::{CheckedSplit, SplitChecks};
@@ -80,6 +84,19 @@ pub struct LobbyResources {
     pub installation: Arc<Installation>,
     /// Used to tell the node about each new cluster, so that the node starts it.
     pub importer: ClusterImporter,
+    /// Knows whether the keys of a split have left their old validator client.
+    pub old_clients: OldClients,
+}
+
+impl LobbyResources {
+    pub fn new(
+        home: PathBuf,
+        settings: SettingsHandle,
+        installation: Arc<Installation>,
+        importer: ClusterImporter,
+    ) -> Self {
+        Self { old_clients: OldClients::new(&home), home, settings, installation, importer }
+    }
 }
 
 /// Sends orders to the lobby task. Cheap to clone.
@@ -91,6 +108,7 @@ pub struct FormingHandle {
     settings: SettingsHandle,
     /// Decrypted validator keys that are waiting for a plan to split them.
     opened: OpenedKeys,
+    old_clients: OldClients,
 }
 
 /// An order with the channel for its reply.
@@ -101,6 +119,8 @@ struct LobbyState {
     shown: FormingReply,
     /// See [`is_in_use`].
     is_in_use: bool,
+    /// The whole keys that it splits.
+    keys: Keys,
 }
 
 /// A request to the lobby task.
@@ -136,7 +156,7 @@ pub enum LobbyOrder {
     /// Sets whether the operator is ready for the key ceremony.
     SetReady(bool),
     /// Starts the key ceremony, with the signing history of the keys that it splits.
-    BeginCeremony(BeginCeremonyRequest, Option<Box<old_history::AssessedHistory>>, CheckedSplit),
+    BeginCeremony(Option<Box<old_history::AssessedHistory>>, CheckedSplit),
     /// Leaves the lobby, or stops its key ceremony.
     Leave(LeaveFormingRequest),
 }
@@ -158,12 +178,18 @@ impl FormingHandle {
         let settings = resources.settings.clone();
         let (request_sender, requests) = watch::channel(ChangeRequests::default());
         let opened = OpenedKeys::default();
+        let old_clients = resources.old_clients.clone();
 
         // The task isn't restarted automatically, because its key ceremony may still be running and
         // writing to the journal.
         let task = task_monitor
             .spawn_finite("the lobby", run_lobby(resources, order_queue, request_sender, stop));
-        (Self { orders, requests, settings, opened }, task)
+        (Self { orders, requests, settings, opened, old_clients }, task)
+    }
+
+    /// The removals that [`Self::old_client`] carries out.
+    pub const fn old_clients(&self) -> &OldClients {
+        &self.old_clients
     }
 
     /// Subscribes to the open invitations of the cluster change that this node organizes.
@@ -193,17 +219,25 @@ impl FormingHandle {
             Some(forming) if lobby.is_in_use => forming.plan.split,
             _ => Vec::new(),
         };
-        let opened = keystores::open(request, planned).await?;
+        let opened = keystores::open(request, planned.clone()).await?;
 
         let mut reply = check([opened.validators(), opened.others.clone()].concat()).await;
         reply.left_out.extend(opened.left_out.iter().map(|file| sentence(file)));
         let warnings = Vec::from_iter(opened.warnings.into_iter().chain(reply.warning));
         reply.warning = if warnings.is_empty() { None } else { Some(warnings.join(" ")) };
 
-        let folder = absolute(&request.folder)?.display().to_string();
-        let origin = KeysToRemove { folder, validators: reply.validators.clone() };
+        // The folder of keystores that the app has sent is about to be deleted, which says nothing
+        // about the old validator client.
+        let folder = if request.files.is_empty() { Some(absolute(&request.folder)?) } else { None };
+        let origin = KeysToRemove {
+            folder: folder.as_ref().map(|folder| folder.display().to_string()),
+            validators: reply.validators.clone(),
+        };
         let keystores = Keystores { keys: opened.keys.into(), origin };
         let lobby = self.state_after(LobbyOrder::OfferKeys(keystores.clone())).await?;
+
+        let old_clients = self.old_clients.clone();
+        run_blocking(move || old_clients.open(&planned, folder.as_deref())).await?;
 
         // The request contains the password, so it's only kept if keystores remain to be decrypted.
         let request = if opened.others.is_empty() { None } else { Some(request.clone()) };
@@ -213,6 +247,18 @@ impl FormingHandle {
         // next plan.
         self.opened.set(if lobby.is_in_use { None } else { Some(opened_folder) });
         Ok(reply)
+    }
+
+    /// Returns the decrypted keys of these validators, from the lobby or from the keystores that
+    /// were opened last.
+    async fn opened_keys(&self, validators: &[ValidatorPubkey]) -> Result<Keys, UiError> {
+        let lobby = self.state_after(LobbyOrder::Show).await?;
+        if let Some(keys) = pick_keys(&lobby.keys, validators) {
+            return Ok(keys);
+        }
+
+        let keystores = self.opened.for_plan(validators).await?;
+        Ok(pick_keys(&keystores.keys, validators).ok_or(Refusal::KeystoresNotOpen)?)
     }
 
     /// Plans a new cluster, with this node as the organizer. Decrypted keys that the plan doesn't
@@ -231,6 +277,11 @@ impl FormingHandle {
         )
         .await?;
         let keystores = self.opened.for_plan(split).await?;
+
+        let old_clients = self.old_clients.clone();
+        let chosen = split.to_vec();
+        run_blocking(move || old_clients.choose(&chosen)).await?;
+
         self.order(LobbyOrder::Plan(request, keystores, checked))
             .await
             .inspect(|_| self.opened.set(None))
@@ -256,36 +307,39 @@ impl FormingHandle {
         self.order(LobbyOrder::TakeSeat(request, checked)).await
     }
 
-    /// Starts the key ceremony. For a split, this first reads the old validator client's signing
-    /// history.
+    /// Starts the key ceremony. For a split, the keys must be gone from the old validator client,
+    /// whose signing history is sent along.
     pub async fn begin_ceremony(
         &self,
         request: BeginCeremonyRequest,
         checks: &impl SplitChecks,
     ) -> Result<FormingReply, UiError> {
-        let split = self.order(LobbyOrder::Show).await?.forming.map(|forming| forming.plan.split);
-        let (checked, genesis_validators_root) =
-            CheckedSplit::for_ceremony(checks, &split.unwrap_or_default()).await?;
-
-        // Fetch the state again, because the lobby may have changed during the checks.
+        // Only the organizer of a split has `old_history`.
         let forming = self.order(LobbyOrder::Show).await?.forming;
-        let networks = self.settings.in_effect().networks();
+        let Some(Forming { plan, needs_keystores, old_history: Some(view), .. }) = forming else {
+            return self.order(LobbyOrder::BeginCeremony(None, CheckedSplit::NO_KEYS)).await;
+        };
+
+        require(!needs_keystores, Refusal::KeystoresNotOpen)?;
+        let checked = CheckedSplit::for_plan(checks, &plan).await?;
+        let old_client = self.require_removed(&plan.split).await?;
 
         // Reading years of history takes seconds. If the lobby task did that, all participants
         // would look offline.
-        let begin_request = request.clone();
-        let read = move || match forming {
-            Some(forming) => {
-                old_history::read(&begin_request, &forming, &networks, genesis_validators_root)
-            }
-            None => Ok(None),
-        };
+        let source = HistorySource::choose(old_client.history, request, view.found)?;
+        let networks = self.settings.in_effect().networks();
+        let chain = checked.chain();
+        let read = move || source.read(&plan, &networks, chain);
         let mut history = run_blocking(read).await?.map(Box::new);
         if let Some(history) = &mut history {
             history.coverage.ask_at(&self.settings.in_effect().beacon_nodes).await;
         }
 
-        self.order(LobbyOrder::BeginCeremony(request, history, checked)).await
+        let reply = self.order(LobbyOrder::BeginCeremony(history, checked)).await?;
+        if let Some(graffiti) = &old_client.graffiti {
+            self.adopt_graffiti(graffiti).await;
+        }
+        Ok(reply)
     }
 
     /// Describes an invitation without contacting the organizer. The reply's `obstacle` is the
@@ -366,6 +420,7 @@ async fn run_lobby(
                 let state = outcome.map(|()| LobbyState {
                     shown: FormingReply { forming: forming() },
                     is_in_use: current.as_ref().is_some_and(is_in_use),
+                    keys: current.as_ref().map(Lobby::keys).unwrap_or_default(),
                 });
                 // The caller may have disconnected.
                 let _ = reply.send(state);
@@ -397,8 +452,8 @@ async fn execute(
                 return Err(Refusal::Quoted(weak).into());
             }
 
-            let split = terms.split.as_ref().map(|split| split.validators()).unwrap_or_default();
-            let keys = pick_keys(&keystores.keys, &split).ok_or(Refusal::KeystoresNotOpen)?;
+            let split = request.split.as_deref().unwrap_or_default();
+            let keys = pick_keys(&keystores.keys, split).ok_or(Refusal::KeystoresNotOpen)?;
             let pasted = request.shared.as_ref().map(|stake| stake.own_wallet.as_str());
             let wallet = shared::own_wallet(&terms, pasted, &networks)?;
 
@@ -452,11 +507,11 @@ async fn execute(
             }
             lobby.set_ready(ready).await
         }
-        LobbyOrder::BeginCeremony(request, history, checked) => {
+        LobbyOrder::BeginCeremony(history, checked) => {
             let lobby = require_lobby(current)?;
             checked.require_keys(&lobby.show().plan.split)?;
             lobby.check_execution_client(resources)?;
-            lobby.check_split(request.keys_removed == Some(true))?;
+            require(!lobby.needs_keys(), Refusal::KeystoresNotOpen)?;
             lobby.begin_ceremony(resources, history).await
         }
     }

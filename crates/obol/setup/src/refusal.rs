@@ -4,6 +4,7 @@
 mod words;
 
 use hearth_cluster::KeysError;
+use hearth_cluster::removal::RemovalError;
 use hearth_lobby::{CannotStart, InviteError};
 use hearth_types::ValidatorPubkey;
 
@@ -55,10 +56,19 @@ pub(crate) enum Refusal {
     KeystoresNotOpen,
     /// The opened keystores don't include all of the planned validators.
     OtherKeystores,
-    /// The operator hasn't confirmed that the keys are gone from the old validator client.
-    KeysNotRemoved,
+    /// A step of taking the keys out of the old validator client has failed.
+    RemovalFailed {
+        error: Box<RemovalError>,
+    },
+    /// The node hasn't seen the old validator client without the keys.
+    KeysNotRemoved {
+        obstacle: String,
+    },
+    NoBeaconNode,
     SplitNeedsHearth,
     SplitPlanChanged,
+    /// There's no signing history, and the operator hasn't chosen to go on without one.
+    NoHistory,
     UnusableHistory {
         error: String,
     },
@@ -132,6 +142,12 @@ impl From<CannotStart> for Refusal {
 impl From<KeysError> for Refusal {
     fn from(error: KeysError) -> Self {
         Self::UnusableKeystores { error: Box::new(error) }
+    }
+}
+
+impl From<RemovalError> for Refusal {
+    fn from(error: RemovalError) -> Self {
+        Self::RemovalFailed { error: Box::new(error) }
     }
 }
 

@@ -341,7 +341,8 @@ pub struct PlanClusterRequest {
     pub validators: u32,
     /// Address for stakes and rewards, with checksum.
     pub withdrawal_address: String,
-    /// Address for the fees of blocks, with checksum.
+    /// Address for the fees of blocks, with checksum. For a split, it must be the old validator
+    /// client's, or one that the owner has entered.
     pub fee_recipient: String,
     /// Whether rewards are added to the stake.
     pub compounding: bool,
@@ -567,16 +568,13 @@ pub struct LinkCodeRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct BeginCeremonyRequest {
-    /// For a split: whether the old validator client can no longer sign with these keys.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
-    pub keys_removed: Option<bool>,
-    /// For a split: the path of that client's signing history. Defaults to the one next to the
-    /// keystores, if it can be read without an export.
+    /// For a split whose old validator client hasn't returned a signing history through its
+    /// Keymanager API: the path of that history. Defaults to the one next to the keystores, if it
+    /// can be read without an export.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub history: Option<String>,
-    /// For a split: whether to leave out the history next to the keystores.
+    /// For a split: whether to go on without any such file.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub without_history: Option<bool>,

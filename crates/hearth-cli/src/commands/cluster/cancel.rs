@@ -11,7 +11,8 @@ use hearth_api::committee::CommitteeRequest;
 use hearth_api::forming::{Forming, FormingStage, LeaveFormingRequest};
 
 use super::committee;
-use super::old_client::NEVER_AGAIN;
+use super::old_client::{NEVER_AGAIN, run_dialog};
+use super::removal_dialog::{OldClientArguments, OldClientSteps as _};
 use super::setup::{self, Setup, SetupChoice, is_organizer};
 use crate::failure::CodedError;
 use crate::node::{NodeArguments, run_node_command};
@@ -33,6 +34,8 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     choice: SetupChoice,
     #[command(flatten)]
+    old_client: OldClientArguments,
+    #[command(flatten)]
     node: NodeArguments,
 }
 
@@ -52,6 +55,11 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                     output::stderr_line("Nothing has changed.");
                     return Ok(ExitCode::FAILURE);
                 }
+                leave_lobby(&mut node, yes, json).await
+            }
+            // Only the organizer of a split has `old_history`.
+            Some(Setup::Cluster(forming)) if forming.old_history.is_some() => {
+                offer_put_back(&mut node, &forming, &arguments.old_client).await?;
                 leave_lobby(&mut node, yes, json).await
             }
             Some(Setup::Cluster(forming)) if forming.change.is_some() => {
@@ -77,16 +85,36 @@ fn nothing_to_cancel(lobby: Option<&Forming>) -> anyhow::Error {
     CodedError::new("nothing_to_cancel", message).into()
 }
 
+/// Offers to put the keys of a split back into the old validator client. If Hearth can't do that,
+/// it says when the owner mustn't either.
+async fn offer_put_back(
+    node: &mut Client,
+    forming: &Forming,
+    options: &OldClientArguments,
+) -> anyhow::Result<()> {
+    // Stopping a ceremony mustn't wait for the old client.
+    if forming.stage == FormingStage::Ceremony {
+        output::stderr_line(NEVER_AGAIN);
+        return Ok(());
+    }
+
+    let options = options.clone();
+    let has_invited_all = forming.stage != FormingStage::Inviting;
+    run_dialog(node, &forming.plan.split, move |steps| {
+        if has_invited_all && !steps.check()?.can_put_back {
+            output::stderr_line(NEVER_AGAIN);
+        }
+        options.offer_put_back(steps)
+    })
+    .await
+}
+
 /// Leaves the lobby, or stops its key ceremony if one is running. Only stopping a ceremony needs
 /// the user's confirmation.
 async fn leave_lobby(node: &mut Client, yes: bool, json: bool) -> anyhow::Result<ExitCode> {
     let Some(forming) = setup::lobby(node).await? else {
         return Err(nothing_to_cancel(None));
     };
-    // The organizer of a key split may have removed the keys from their old validator client.
-    if forming.old_history.is_some() && forming.stage != FormingStage::Inviting {
-        output::stderr_line(NEVER_AGAIN);
-    }
 
     let needs_confirmation = forming.stage == FormingStage::Ceremony && !yes;
     if needs_confirmation

@@ -18,7 +18,7 @@ use std::time::Duration;
 use anyhow::ensure;
 use clap::Args;
 use hearth_api::client::Client;
-use hearth_api::error::{ErrorCode, InputField, UiError};
+use hearth_api::error::{InputField, UiError};
 use hearth_api::forming::{
     BeginCeremonyRequest, ConfirmWordsRequest, Forming, FormingSeat, FormingStage,
     LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, SetReadyRequest,
@@ -29,6 +29,7 @@ use hearth_types::ClusterId;
 
 use self::text::Screen;
 use super::old_client;
+use super::removal_dialog::OldClientArguments;
 use super::setup::{self, is_organizer};
 use crate::failure::CodedError;
 use crate::output;
@@ -112,6 +113,16 @@ pub(crate) async fn run(
     options: &Options,
     json: bool,
 ) -> anyhow::Result<ExitCode> {
+    let forming = enter(node, change, options).await?;
+    follow(node, forming, &OldClientArguments::default(), json).await
+}
+
+/// Opens or joins a lobby.
+pub(crate) async fn enter(
+    node: &mut Client,
+    change: Change,
+    options: &Options,
+) -> anyhow::Result<Forming> {
     setup::require_no_lobby(node).await?;
     let seat = options.with_name(node).await?.seat();
 
@@ -125,14 +136,17 @@ pub(crate) async fn run(
             node.take_seat(TakeSeatRequest { link, wallet: Some(wallet), seat }).await
         }
     };
-    let forming = reply.map_err(setup::explain_conflict)?.forming.ok_or_else(nothing_to_follow)?;
-    follow(node, forming, json).await
+    Ok(reply.map_err(setup::explain_conflict)?.forming.ok_or_else(nothing_to_follow)?)
 }
 
 /// Follows the lobby that an earlier command, or the app, has opened.
-pub(crate) async fn follow_current(node: &mut Client, json: bool) -> anyhow::Result<ExitCode> {
+pub(crate) async fn follow_current(
+    node: &mut Client,
+    old_client: &OldClientArguments,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
     let forming = setup::lobby(node).await?.ok_or_else(nothing_to_follow)?;
-    follow(node, forming, json).await
+    follow(node, forming, old_client, json).await
 }
 
 fn nothing_to_follow() -> CodedError {
@@ -143,7 +157,13 @@ fn nothing_to_follow() -> CodedError {
 }
 
 /// Polls the lobby, prints what has changed, and takes this operator's next step at each stage.
-async fn follow(node: &mut Client, mut forming: Forming, json: bool) -> anyhow::Result<ExitCode> {
+/// `old_client` is for the organizer of a split.
+pub(crate) async fn follow(
+    node: &mut Client,
+    mut forming: Forming,
+    old_client: &OldClientArguments,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
     let mut screen = Screen::default();
     let mut was_in_ceremony = false;
     // Whether this command has asked to start the ceremony, and that request is still pending.
@@ -164,7 +184,8 @@ async fn follow(node: &mut Client, mut forming: Forming, json: bool) -> anyhow::
             FormingStage::Refused => return Err(clear_refused(node).await),
             _ if forming.needs_keystores => anyhow::bail!(
                 "Your node has restarted, so it needs the keystores again: \
-                 hearth cluster create --split-keys-dir FOLDER"
+                 hearth cluster create --split-keys-dir FOLDER\n\
+                 If the keys have already been removed, use the directory of your encrypted copy."
             ),
             // Falling back to an earlier stage means that the key ceremony has failed.
             FormingStage::Lobby | FormingStage::Agreeing if was_in_ceremony => {
@@ -185,7 +206,8 @@ async fn follow(node: &mut Client, mut forming: Forming, json: bool) -> anyhow::
                 node.set_ready(SetReadyRequest { ready: true }).await?;
             }
             FormingStage::Lobby if may_begin(&forming) && !is_starting => {
-                is_starting = begin(node, &forming).await?;
+                begin(node, &forming, old_client).await?;
+                is_starting = true;
             }
             stage => was_in_ceremony = stage == FormingStage::Ceremony,
         }
@@ -241,31 +263,35 @@ async fn confirm_words(node: &mut Client, forming: &Forming) -> anyhow::Result<(
     Ok(())
 }
 
-/// Starts the key ceremony. Returns `false` if the node has refused, and the user can try again.
-///
-/// When existing validator keys are being split, each call first has the user confirm that they've
-/// removed the keys from the old validator client.
-async fn begin(node: &mut Client, forming: &Forming) -> anyhow::Result<bool> {
+/// Starts the key ceremony. If existing validator keys are being split, it first has the node take
+/// them out of the old validator client.
+async fn begin(
+    node: &mut Client,
+    forming: &Forming,
+    options: &OldClientArguments,
+) -> anyhow::Result<()> {
     if forming.plan.split.is_empty() {
         node.begin_ceremony(BeginCeremonyRequest::default()).await?;
-        return Ok(true);
+        return Ok(());
     }
 
-    let removed = old_client::confirm_removal(forming)?;
+    let options = options.clone();
+    let remove = move |steps: &mut old_client::NodeSteps| options.remove(steps);
+    let client = old_client::run_dialog(node, &forming.plan.split, remove).await?;
     loop {
-        let request = old_client::choose_history(forming, &removed)?;
-        let Err(error) = node.begin_ceremony(request).await else { return Ok(true) };
-        if error.code != ErrorCode::ValueRefused {
-            return Err(error.into());
+        let request = old_client::choose_history(forming, &client)?;
+        let Err(error) = node.begin_ceremony(request).await else { return Ok(()) };
+
+        // Only a history that the owner has chosen can be chosen again.
+        if error.field != Some(InputField::OldHistory) || client.history.is_some() {
+            let remedy = format!(
+                "{}\nThe validators are offline now. To try again: hearth cluster continue\n\
+                 To back out: hearth cluster cancel",
+                error.remedy
+            );
+            return Err(UiError { remedy, ..error }.into());
         }
         output::stderr_line(format!("\nProblem: {}", output::plain(&error.remedy)));
-
-        // If only the signing history was refused, just ask for it again. Other obstacles can last
-        // a while, and the user might put the keys back in the meantime, so the removal has to be
-        // confirmed again.
-        if error.field != Some(InputField::OldHistory) {
-            return Ok(false);
-        }
     }
 }
 

@@ -22,12 +22,14 @@ use hearth_api::forming::{
     SetDefinitionRequest,
 };
 use hearth_api::view::NodeView;
+use hearth_types::ValidatorPubkey;
 use shared::{SharedArguments, own_wallet};
 
 use super::charon_seat::CharonArguments;
 use super::key_change::{self, Change, Options};
+use super::removal_dialog::{self, OldClientArguments};
 use super::split::SplitArguments;
-use super::{committee, setup};
+use super::{committee, old_client, setup};
 use crate::commands::validator::stake::address::mention;
 use crate::node::{NodeArguments, run_node_command};
 use crate::output;
@@ -49,8 +51,7 @@ pub(crate) struct InviteArguments {
     #[arg(long, value_name = "ADDRESS", requires = "cluster", group = "withdrawal")]
     withdrawal_address: Option<String>,
     /// Address that receives transaction fees from your blocks. Default: the withdrawal address, or
-    /// the one that Lido requires. There's no default for existing validators that may belong to a
-    /// staking pool
+    /// the one that Lido requires. Default when splitting keys: the old validator client's
     #[arg(long, value_name = "ADDRESS", requires = "cluster")]
     fee_recipient: Option<String>,
     /// Number of operators, including you. Default: 4, or one for each member of a shared stake
@@ -66,6 +67,8 @@ pub(crate) struct InviteArguments {
     shared: SharedArguments,
     #[command(flatten)]
     split: SplitArguments,
+    #[command(flatten)]
+    old_client: OldClientArguments,
     #[command(flatten)]
     charon: CharonArguments,
     #[command(flatten)]
@@ -146,13 +149,13 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
         let withdrawal =
             withdrawal_address.as_ref().or(on_chain).context("add --withdrawal-address")?;
 
-        let needs_fee_recipient = opened.as_ref().is_some_and(|opened| opened.needs_fee_recipient);
-        if needs_fee_recipient && fee_recipient.is_none() {
-            bail!(
-                "These validators may belong to a staking pool, so Hearth won't choose their fee recipient. \
-                 Add --fee-recipient ADDRESS, with the address that your validator client uses now."
-            );
-        }
+        let fee_recipient = match &split {
+            Some(validators) => existing_fee_recipient(&mut node, validators, arguments).await?,
+            None => fee_recipient
+                .as_deref()
+                .unwrap_or_else(|| default_fee_recipient(withdrawal))
+                .to_owned(),
+        };
 
         // Tell the user who controls the withdrawal address.
         mention(&arguments.node, &[withdrawal], Some(network)).await;
@@ -165,18 +168,40 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
                 .as_ref()
                 .map_or(Ok(arguments.validators), |keys| keys.len().try_into())?,
             withdrawal_address: withdrawal.clone(),
-            fee_recipient: fee_recipient
-                .as_deref()
-                .unwrap_or_else(|| default_fee_recipient(withdrawal))
-                .to_owned(),
+            fee_recipient,
             compounding: opened.as_ref().map_or(arguments.compounding, |opened| opened.compounding),
             split,
             shared: None,
             seat: OwnSeat::default(),
         };
-        key_change::run(&mut node, Change::NewCluster(Box::new(plan)), options, arguments.node.json)
-            .await
+        let forming =
+            key_change::enter(&mut node, Change::NewCluster(Box::new(plan)), options).await?;
+        key_change::follow(&mut node, forming, &arguments.old_client, arguments.node.json).await
     })
+}
+
+/// Connects to the old validator client, and returns the fee recipient for its validators: the one
+/// in `--fee-recipient`, the old client's, or one that the owner enters.
+async fn existing_fee_recipient(
+    node: &mut Client,
+    validators: &[ValidatorPubkey],
+    arguments: &InviteArguments,
+) -> anyhow::Result<String> {
+    let options = arguments.old_client.clone();
+    let client =
+        old_client::run_dialog(node, validators, move |steps| options.connect(steps)).await?;
+    if let Some(graffiti) = &client.graffiti {
+        output::stderr_line(format!(
+            "Your node will take over the graffiti \"{}\", unless it has its own.",
+            output::plain(graffiti)
+        ));
+    }
+
+    match &arguments.fee_recipient {
+        // The node parses it, because it may have a network's prefix.
+        Some(given) => Ok(given.clone()),
+        None => Ok(removal_dialog::fee_recipient(None, &client)?.to_string()),
+    }
 }
 
 /// Continues with the cluster that an earlier command has planned.
@@ -196,10 +221,10 @@ async fn continue_planned(
 
     // With `--split-keys-dir`, give the keystores again to a node that has restarted.
     arguments.split.open(node).await?;
-    key_change::follow_current(node, arguments.node.json).await
+    key_change::follow_current(node, &arguments.old_client, arguments.node.json).await
 }
 
-/// The withdrawal address itself, or the fee recipient that Lido requires for its validators.
+/// For new validators: the withdrawal address itself, or the fee recipient that Lido requires for its validators.
 fn default_fee_recipient(withdrawal_address: &str) -> &str {
     lido_of(withdrawal_address).map_or(withdrawal_address, |lido| lido.fee_recipient)
 }
@@ -237,7 +262,8 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
 
         // Follow an existing lobby, unless it has refused this node and a new proposal is waiting.
         if forming.is_some_and(|forming| forming.stage != FormingStage::Refused || !is_asked) {
-            return key_change::follow_current(&mut node, json).await;
+            return key_change::follow_current(&mut node, &OldClientArguments::default(), json)
+                .await;
         }
         if joined_committee.is_some() && !is_asked {
             committee::show(&node.committee(CommitteeRequest::Show).await?, &arguments.node);

@@ -1,51 +1,135 @@
-//! The last steps of splitting existing validator keys into key shares, starting with the one in
-//! which the owner removes the keys from the old validator client.
+//! The steps of a split that concern the old validator client. The node takes the keys out of it,
+//! and this file connects the dialog for that to the node.
 
 use std::io::IsTerminal as _;
 use std::path::Path;
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
+use hearth_api::client::Client;
+use hearth_api::error::UiError;
 use hearth_api::forming::{BeginCeremonyRequest, Forming};
-use hearth_api::split::{FoundHistory, OldHistoryView};
+use hearth_api::old_client::{FoundClient, OldClientAccess, OldClientView};
+use hearth_api::secret::Secret;
+use hearth_api::split::{
+    FoundHistory, OldClientAction, OldClientReply, OldClientRequest, OldHistoryView,
+};
 use hearth_home::resolve_path;
+use hearth_types::ValidatorPubkey;
 use hearth_types::typed::bare;
+use tokio::sync::{mpsc, oneshot};
 
 use super::key_change::text::Block;
-use super::moved_keys::{confirms_removal, removal_text};
+use super::removal_dialog::OldClientSteps;
 use crate::output;
 use crate::output::plain;
 use crate::prompt::answer;
 
 /// The warning for an organizer who is splitting keys, and whose key ceremony may have started.
-pub(crate) const NEVER_AGAIN: &str = "If the key ceremony fails here, the other nodes may still end up with a working cluster. Check each \
-     of them before you put the keys back in the old client, or the validator could be slashed.";
+pub(crate) const NEVER_AGAIN: &str = "Once a key ceremony has started, the other nodes may end up with a working cluster even if it fails \
+     here. Don't put the keys back in the old client after that, or the validator could be slashed.";
 
 /// What the user has to type to continue without the old signing history.
 const WITHOUT_HISTORY: &str = "none";
 const NOT_STARTED: &str = "the key ceremony hasn't been started. To continue, run this in a terminal: hearth cluster continue";
 
-/// Proof that the owner has confirmed removing the keys. [`choose_history`] requires it, because a
-/// signing history that was exported earlier could lack the latest attestations.
-pub(crate) struct KeysRemoved(());
+/// Runs a dialog about the old client of these validators. It blocks, so it gets its own thread,
+/// and this task passes its requests to the node.
+pub(crate) async fn run_dialog<T: Send + 'static>(
+    node: &mut Client,
+    validators: &[ValidatorPubkey],
+    dialog: impl FnOnce(&mut NodeSteps) -> anyhow::Result<T> + Send + 'static,
+) -> anyhow::Result<T> {
+    let (sender, mut requests) = mpsc::channel(1);
+    let dialog = tokio::task::spawn_blocking(move || dialog(&mut NodeSteps(sender)));
 
-/// Asks the owner to remove the keys.
-pub(crate) fn confirm_removal(forming: &Forming) -> anyhow::Result<KeysRemoved> {
-    ensure!(std::io::stdin().is_terminal(), NOT_STARTED);
-    output::stderr_line(removal_text(&forming.plan.split, forming.keys_to_remove.as_ref()));
-    output::stderr_line(format!(
-        "4. Stop it, and leave it stopped. If it runs other validators, you can start it again for those \
-         after the key ceremony.\n\n{NEVER_AGAIN}\n"
-    ));
-    let folder = forming.keys_to_remove.as_ref().map(|keys| Path::new(&keys.folder));
-    ensure!(confirms_removal(folder, &forming.plan.split), NOT_STARTED);
-    Ok(KeysRemoved(()))
+    while let Some((action, reply)) = requests.recv().await {
+        let request = OldClientRequest { validators: validators.to_vec(), action };
+        // The dialog waits for each reply, so it's still there.
+        let _ = reply.send(node.old_client(request).await);
+    }
+    dialog.await?
 }
 
-/// Asks for the signing history, and returns the request that starts the key ceremony.
+/// Has the node carry out the steps of a dialog.
+pub(crate) struct NodeSteps(mpsc::Sender<PendingAction>);
+
+/// An action with the channel for the node's reply.
+type PendingAction = (OldClientAction, oneshot::Sender<Result<OldClientReply, UiError>>);
+
+impl NodeSteps {
+    fn request(&self, action: OldClientAction) -> anyhow::Result<OldClientReply> {
+        let (sender, reply) = oneshot::channel();
+        self.0.blocking_send((action, sender))?;
+        Ok(reply.blocking_recv()??)
+    }
+}
+
+impl OldClientSteps for NodeSteps {
+    fn find(&mut self) -> anyhow::Result<(Vec<FoundClient>, String)> {
+        let reply = self.request(OldClientAction::Find)?;
+        Ok((reply.found, reply.how_to_enable.unwrap_or_default()))
+    }
+
+    fn connect(&mut self, access: OldClientAccess) -> anyhow::Result<()> {
+        self.request(OldClientAction::Connect { access }).map(drop)
+    }
+
+    fn copy(&mut self, folder: &Path, password: &Secret) -> anyhow::Result<()> {
+        let is_written = folder.read_dir().is_ok_and(|mut files| files.next().is_some());
+        let folder = path_for_node(folder)?;
+        if !is_written {
+            self.request(OldClientAction::WriteCopy {
+                folder: folder.clone(),
+                password: password.clone(),
+            })?;
+        }
+
+        let password = password.clone();
+        self.request(OldClientAction::ReopenCopy { folder, files: Vec::new(), password }).map(drop)
+    }
+
+    fn block_ahead(&mut self) -> anyhow::Result<Option<String>> {
+        Ok(self.request(OldClientAction::CheckBlocks)?.block_ahead)
+    }
+
+    fn delete(&mut self) -> anyhow::Result<()> {
+        match self.request(OldClientAction::Delete)?.block_ahead {
+            Some(reason) => Err(UiError::value_refused(reason).into()),
+            None => Ok(()),
+        }
+    }
+
+    fn state_gone(&mut self) -> anyhow::Result<()> {
+        self.request(OldClientAction::StateGone).map(drop)
+    }
+
+    fn check(&mut self) -> anyhow::Result<OldClientView> {
+        Ok(self.request(OldClientAction::Check)?.client)
+    }
+
+    fn put_back(&mut self, copy: &Path, password: &Secret) -> anyhow::Result<()> {
+        let folder = path_for_node(copy)?;
+        let password = password.clone();
+        self.request(OldClientAction::PutBack { folder, files: Vec::new(), password }).map(drop)
+    }
+}
+
+/// The node has another working directory.
+fn path_for_node(path: impl AsRef<Path>) -> std::io::Result<String> {
+    Ok(std::path::absolute(path)?.display().to_string())
+}
+
+/// Returns the request that starts the key ceremony, once the keys have been removed. Asks for the
+/// signing history, unless the old client has returned it.
 pub(crate) fn choose_history(
     forming: &Forming,
-    _: &KeysRemoved,
+    old_client: &OldClientView,
 ) -> anyhow::Result<BeginCeremonyRequest> {
+    if old_client.history.is_some() {
+        return Ok(BeginCeremonyRequest::default());
+    }
+    anyhow::ensure!(std::io::stdin().is_terminal(), NOT_STARTED);
+
     let found = forming.old_history.as_ref().and_then(|history| history.found.as_ref());
     output::stderr_line(history_text(found));
     loop {
@@ -82,16 +166,16 @@ fn with_history(typed: &str, found: Option<&FoundHistory>) -> Option<BeginCeremo
         WITHOUT_HISTORY => None,
         // A database that first has to be exported can't be the default.
         "" => Some(found.filter(|found| found.export.is_none())?.path.clone()),
-        path => Some(std::path::absolute(resolve_path(path)).ok()?.display().to_string()),
+        path => Some(path_for_node(resolve_path(path)).ok()?),
     };
     let without_history = history.is_none().then_some(true);
-    Some(BeginCeremonyRequest { keys_removed: Some(true), history, without_history })
+    Some(BeginCeremonyRequest { history, without_history })
 }
 
 /// What to tell the operators after a split has finished. Only the organizer has a `history`.
 pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<Block> {
     let mut lines = vec![
-        "\nEach operator now has a key share. The organizer's keystore still contains the full key.".to_owned(),
+        "\nEach operator now has a key share. The organizer still has the full key.".to_owned(),
         "Keep your node running. The cluster will start signing after two epochs without an attestation, in \
          about 20 minutes."
             .to_owned(),
@@ -103,7 +187,9 @@ pub(crate) fn next_steps(history: Option<&OldHistoryView>) -> Vec<Block> {
                 .into(),
         );
         lines.push(
-            "If the old client runs other validators, you can start it again for those.".to_owned(),
+            "Leave the old client running during the wait, and start it if it's stopped. Only then does \
+             its silence show that it can no longer sign with these keys."
+                .to_owned(),
         );
         lines.extend(summary.clone());
         lines.extend(warning.iter().map(|warning| format!("Warning: {}", plain(warning))));
@@ -159,7 +245,7 @@ mod tests {
     fn organizer_reads_each_warning_after_the_split() {
         let sent = OldHistoryView { sent: Some("sent.json".into()), ..OldHistoryView::default() };
         for (history, part) in [
-            (OldHistoryView::default(), "start it again"),
+            (OldHistoryView::default(), "Leave the old client running"),
             (OldHistoryView::default(), "no operator has"),
             (OldHistoryView { warning: Some("It is old.".into()), ..sent }, "Warning: It is old."),
         ] {

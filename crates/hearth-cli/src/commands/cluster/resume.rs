@@ -8,6 +8,7 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::committee::CommitteeRequest;
 use hearth_api::forming::FormingStage;
 
+use super::removal_dialog::OldClientArguments;
 use super::setup::{self, Setup, SetupChoice};
 use super::{committee, key_change};
 use crate::failure::CodedError;
@@ -23,6 +24,8 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     choice: SetupChoice,
     #[command(flatten)]
+    old_client: OldClientArguments,
+    #[command(flatten)]
     node: NodeArguments,
 }
 
@@ -33,7 +36,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 
         match arguments.choice.choose(forming, committee)? {
             Some(Setup::Cluster(_)) => {
-                key_change::follow_current(&mut node, arguments.node.json).await
+                key_change::follow_current(&mut node, &arguments.old_client, arguments.node.json)
+                    .await
             }
             Some(Setup::Committee(_)) => {
                 committee::show(&node.committee(CommitteeRequest::Refresh).await?, &arguments.node);
@@ -60,7 +64,7 @@ async fn without_setup(node: &mut Client, json: bool) -> anyhow::Result<ExitCode
 
     // If the key ceremony finished while the user was away, they haven't seen the next steps yet.
     if setup::lobby(node).await?.is_some_and(|forming| forming.stage == FormingStage::Formed) {
-        return key_change::follow_current(node, json).await;
+        return key_change::follow_current(node, &OldClientArguments::default(), json).await;
     }
     Err(CodedError::new("nothing_to_continue", NOTHING_UNDER_WAY).into())
 }

@@ -24,8 +24,9 @@ use crate::secret::secret;
 pub(crate) struct SplitArguments {
     /// Split the keys of existing validators, using the keystores in this directory.
     ///
-    /// Keep their validator client running until you're asked to remove the keys. If your node
-    /// restarts, run the command again with this option but without the cluster's name.
+    /// Keep their validator client running. Hearth takes the keys out of it when everyone is ready.
+    /// If your node restarts, run the command again with this option but without the cluster's
+    /// name.
     #[arg(long, value_name = "DIR", value_parser = path(), group = "withdrawal")]
     #[arg(conflicts_with_all = ["validators", "compounding"])]
     split_keys_dir: Option<PathBuf>,
@@ -54,14 +55,14 @@ impl SplitArguments {
             None => None,
         };
 
-        let question = "Keystore password (press Enter if it's stored in their directory)";
+        let question = "Keystore password, or Prysm's wallet password (press Enter if it's stored in their directory)";
         let has_input = self.password_file.is_some() || std::io::stdin().is_terminal();
         let password =
             has_input.then(|| secret(self.password_file.as_deref(), question, "--password-file"));
         let password = password.transpose()?;
 
-        let opened =
-            node.open_keystores(OpenKeystoresRequest { folder, password, validator }).await?;
+        let request = OpenKeystoresRequest { folder, files: Vec::new(), password, validator };
+        let opened = node.open_keystores(request).await?;
         let warnings = opened.left_out.iter().chain(&opened.warning);
         output::warnings(&Vec::from_iter(warnings.map(|warning| output::plain(warning))));
         Ok(Some(opened))

@@ -100,6 +100,10 @@ fn payees(request: &PlanClusterRequest, network: &Network) -> Result<[[u8; 20]; 
         |payee: Result<PayeeAddress, AddressError>| payee.map(|payee| *payee.account().as_bytes());
     let withdrawal = payee(&request.withdrawal_address).and_then(PayeeAddress::checked);
     let withdrawal = bytes(withdrawal).map_err(PlanRefusal::WithdrawalAddress)?;
+
+    if request.split.is_some() && bare(&request.fee_recipient).is_empty() {
+        return Err(PlanRefusal::NoFeeRecipient);
+    }
     let fee_recipient = bytes(payee(&request.fee_recipient)).map_err(PlanRefusal::FeeRecipient)?;
     Ok([withdrawal, fee_recipient])
 }

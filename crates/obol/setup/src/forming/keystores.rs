@@ -1,8 +1,8 @@
 //! Holds the decrypted keys of existing validators in memory, from when the operator opens their
 //! keystores until a cluster plan splits them into key shares.
 //!
-//! Invariant: the keys are never written to disk. A lobby has its own copy of them until its
-//! cluster is formed or canceled.
+//! Invariant: the keys are only written to disk as the owner's encrypted copy. A lobby has its own
+//! copy of them in memory until its cluster is formed or canceled.
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use hearth_api::error::UiError;
 use hearth_api::split::{KeysToRemove, OpenKeystoresRequest};
 use hearth_cluster::{ExistingKeys, list_keys, read_chosen_keys};
-use hearth_crypto::{PublicKey, SecretKey};
+use hearth_crypto::SecretKey;
 use hearth_lobby::MAX_SPLIT;
 use hearth_runtime::{absolute, run_blocking};
 use hearth_types::ValidatorPubkey;
@@ -75,10 +75,12 @@ impl OpenedKeys {
     pub(super) async fn for_plan(&self, split: &[ValidatorPubkey]) -> Result<Keystores, UiError> {
         let Some(folder) = self.get() else { return Ok(Keystores::default()) };
         let mut keystores = folder.keystores.clone();
-        if !split.is_empty()
-            && let Some(request) = folder.request.as_ref()
+        if pick_keys(&keystores.keys, split).is_none()
+            && let Some(request) = folder.request.clone()
         {
-            keystores.keys = open(request, split.to_vec()).await?.keys.into();
+            keystores.keys = open(&request, split.to_vec()).await?.keys.into();
+            // Keep them, because the old validator client may be about to delete their keystores.
+            self.set(Some(OpenedFolder { keystores: keystores.clone(), request: Some(request) }));
         }
         Ok(keystores)
     }
@@ -122,10 +124,10 @@ pub(super) async fn open(
 }
 
 /// Returns copies of the keys of these validators, or `None` if one is missing.
-pub(super) fn pick_keys(keys: &[SecretKey], validators: &[PublicKey]) -> Option<Keys> {
-    let copy = |validator: &PublicKey| {
-        SecretKey::from_bytes(&keys.iter().find(|key| key.public_key() == *validator)?.to_bytes())
-            .ok()
+pub(super) fn pick_keys(keys: &[SecretKey], validators: &[ValidatorPubkey]) -> Option<Keys> {
+    let copy = |validator: &ValidatorPubkey| {
+        let key = keys.iter().find(|key| key.public_key().to_bytes() == *validator.as_bytes())?;
+        SecretKey::from_bytes(&key.to_bytes()).ok()
     };
     validators.iter().map(copy).collect()
 }
@@ -148,7 +150,7 @@ mod tests {
         let request = |password: &str| OpenKeystoresRequest {
             folder: home.path().display().to_string(),
             password: Some(password.into()),
-            validator: None,
+            ..OpenKeystoresRequest::default()
         };
 
         assert!(
@@ -172,6 +174,9 @@ mod tests {
         assert!(
             opened.for_plan(&others[..=MAX_SPLIT]).await.unwrap_err().remedy.contains("up to 16")
         );
+
+        home.close().unwrap();
+        assert!(opened.for_plan(&others[..2]).await.is_ok(), "the old client has deleted them");
     }
 
     #[tokio::test(start_paused = true)]

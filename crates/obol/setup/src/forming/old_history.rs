@@ -2,10 +2,11 @@
 //! starts splitting existing validator keys into key shares.
 
 use hearth_api::error::UiError;
-use hearth_api::forming::{BeginCeremonyRequest, Forming};
+use hearth_api::forming::{BeginCeremonyRequest, ClusterPlan};
+use hearth_api::split::FoundHistory;
 use hearth_cluster::OldHistory;
 use hearth_runtime::absolute;
-use hearth_slashing_data::Coverage;
+use hearth_slashing_data::{Coverage, SlashingDataError};
 use hearth_types::{Networks, Root};
 
 use crate::refusal::Refusal;
@@ -18,43 +19,100 @@ pub struct AssessedHistory {
     pub(super) coverage: Coverage,
 }
 
-/// Reads the history file that the request names, or else the one that was found next to the
-/// keystores. Blocks. `genesis_validators_root` comes from the beacon nodes.
-///
-/// Returns `None` if there's nothing to read, or until the operator has confirmed that the keys are
-/// removed from the old client.
-///
-/// Errors: the history is unusable, or one of the validators is missing from it.
-pub(super) fn read(
-    request: &BeginCeremonyRequest,
-    forming: &Forming,
-    networks: &Networks,
-    genesis_validators_root: Option<Root>,
-) -> Result<Option<AssessedHistory>, UiError> {
-    if request.keys_removed != Some(true) {
-        return Ok(None);
-    }
-    let Some(view) = &forming.old_history else { return Ok(None) };
+/// Where the signing history comes from.
+#[derive(Debug, Eq, PartialEq)]
+pub(super) enum HistorySource {
+    /// The folder with what the old client returned when it deleted the keys.
+    Returned(String),
+    /// A file or database that the owner has named, or that is next to the keystores.
+    File(String),
+    /// The owner has chosen to go on without a history.
+    Waived,
+}
 
-    // A database that has to be exported first can't be used directly. That's not an error, because
-    // older versions of the app can't name an exported file. Their last page asks the operator to
-    // import the history by hand.
-    let found = view
-        .found
-        .as_ref()
-        .filter(|found| found.export.is_none() && request.without_history != Some(true));
-    let Some(path) = request.history.as_ref().or(found.map(|found| &found.path)) else {
-        return Ok(None);
-    };
+impl HistorySource {
+    /// Prefers the history that the old client has `returned`, then the one that the request names,
+    /// and then the one that was `found` next to the keystores.
+    pub(super) fn choose(
+        returned: Option<String>,
+        request: BeginCeremonyRequest,
+        found: Option<FoundHistory>,
+    ) -> Result<Self, Refusal> {
+        if let Some(folder) = returned {
+            return Ok(Self::Returned(folder));
+        }
+        if let Some(path) = request.history {
+            return Ok(Self::File(path));
+        }
+        if request.without_history == Some(true) {
+            return Ok(Self::Waived);
+        }
 
-    let network = networks.by_name(&forming.plan.network).ok_or(Refusal::UnknownNetwork)?;
-    let history =
-        OldHistory::read(&[absolute(path)?], &forming.plan.split, network, genesis_validators_root)
-            .map_err(|error| Refusal::UnusableHistory { error: error.to_string() })?;
-    if let Some(validator) =
-        forming.plan.split.iter().find(|validator| !history.contains(validator))
-    {
-        return Err(Refusal::NotInHistory { validator: *validator }.into());
+        match found {
+            // A database that has to be exported first can't be used directly.
+            Some(FoundHistory { path, export: None, .. }) => Ok(Self::File(path)),
+            _ => Err(Refusal::NoHistory),
+        }
     }
-    Ok(Some(AssessedHistory { coverage: history.coverage(&forming.plan.split), history }))
+
+    /// Reads the history of the plan's validators, if there is one. Blocks. `chain` is the genesis
+    /// validators root according to the beacon nodes.
+    ///
+    /// Errors: the history is unusable, or it's a file that lacks one of the validators.
+    pub(super) fn read(
+        &self,
+        plan: &ClusterPlan,
+        networks: &Networks,
+        chain: Option<Root>,
+    ) -> Result<Option<AssessedHistory>, UiError> {
+        let (Self::Returned(path) | Self::File(path)) = self else { return Ok(None) };
+        let network = networks.by_name(&plan.network).ok_or(Refusal::UnknownNetwork)?;
+
+        // A client returns no entry for a key that has never signed. A file without one is more
+        // likely to be the wrong file.
+        let is_returned = matches!(self, Self::Returned(_));
+        let history = match OldHistory::read(&[absolute(path)?], &plan.split, network, chain) {
+            Ok(history) => history,
+            Err(SlashingDataError::NoClusterValidator(_) | SlashingDataError::NothingFound(_))
+                if is_returned =>
+            {
+                return Ok(None);
+            }
+            Err(error) => return Err(Refusal::UnusableHistory { error: error.to_string() }.into()),
+        };
+
+        let unlisted = plan.split.iter().find(|validator| !history.contains(validator));
+        if !is_returned && let Some(validator) = unlisted {
+            return Err(Refusal::NotInHistory { validator: *validator }.into());
+        }
+        Ok(Some(AssessedHistory { coverage: history.coverage(&plan.split), history }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_owner_can_leave_out_the_history() {
+        use HistorySource::{File, Returned, Waived};
+
+        let readable = FoundHistory { program: "Teku".into(), path: "found".into(), export: None };
+        let closed = FoundHistory { export: Some("export".into()), ..readable.clone() };
+        let silent = BeginCeremonyRequest::default();
+        let named = BeginCeremonyRequest { history: Some("named".into()), without_history: None };
+        let waived = BeginCeremonyRequest { history: None, without_history: Some(true) };
+
+        for (name, returned, request, found, expected) in [
+            ("needs an export", None, &silent, Some(&closed), None),
+            ("none found", None, &silent, None, None),
+            ("found", None, &silent, Some(&readable), Some(File("found".into()))),
+            ("named", None, &named, Some(&readable), Some(File("named".into()))),
+            ("waived", None, &waived, Some(&readable), Some(Waived)),
+            ("returned", Some("api".into()), &waived, Some(&closed), Some(Returned("api".into()))),
+        ] {
+            let chosen = HistorySource::choose(returned, request.clone(), found.cloned());
+            assert_eq!(chosen.ok(), expected, "{name}");
+        }
+    }
 }

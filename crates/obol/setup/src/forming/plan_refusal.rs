@@ -15,6 +15,8 @@ pub(super) enum PlanRefusal {
     OperatorCount,
     WithdrawalAddress(AddressError),
     FeeRecipient(AddressError),
+    /// The plan splits existing keys, whose fee recipient has no default.
+    NoFeeRecipient,
     TooManyKeysToSplit,
     /// The number of validators or the threshold is out of range.
     ValidatorsOrThreshold,
@@ -58,6 +60,9 @@ impl From<PlanRefusal> for UiError {
             }
             PlanRefusal::FeeRecipient(error) => {
                 (InputField::FeeRecipient, text!("plan.feeRecipient", error))
+            }
+            PlanRefusal::NoFeeRecipient => {
+                (InputField::FeeRecipient, text!("split.noFeeRecipient"))
             }
             PlanRefusal::TooManyKeysToSplit => {
                 (InputField::Validators, text!("split.tooMany", most = MAX_SPLIT))

@@ -4,55 +4,58 @@
 //! [`CheckedSplit`], which only these checks create.
 
 use hearth_api::error::UiError;
+use hearth_api::forming::ClusterPlan;
 use hearth_types::{Root, ValidatorPubkey};
 
 use crate::refusal::Refusal;
 
-/// Checks on existing validators that a lobby can't do itself, because they need chain data. Each
-/// check passes if `keys` is empty.
+/// Checks on existing validators that a lobby can't do itself, because they need chain data. A
+/// check that can't run fails. `keys` is never empty.
 pub trait SplitChecks: Sync {
-    /// Refuses validators that are not active on this network with this withdrawal address.
+    /// The checks that every operator runs, for a cluster on this network with this withdrawal
+    /// address. Returns the chain's genesis validators root.
     fn check_validators(
         &self,
         keys: &[ValidatorPubkey],
         network: &str,
         address: &str,
-    ) -> impl Future<Output = Result<(), UiError>> + Send;
+    ) -> impl Future<Output = Result<Root, UiError>> + Send;
 
-    /// Fails if the chain isn't finalizing. Returns its genesis validators root, if the beacon
-    /// nodes agree on one.
-    fn check_finality(
-        &self,
-        keys: &[ValidatorPubkey],
-    ) -> impl Future<Output = Result<Option<Root>, UiError>> + Send;
-
-    /// Refuses validators whose key shares have been copied on SSV Network.
+    /// The organizer's further check: refuses validators whose key shares have been copied on SSV
+    /// Network, or may have been.
     fn check_copies(
         &self,
         keys: &[ValidatorPubkey],
     ) -> impl Future<Output = Result<(), UiError>> + Send;
 }
 
-/// Proof that these validators have passed the checks for one step. The list is empty if the
-/// cluster creates new keys.
+/// Proof that these validators have passed the checks for one step.
 #[derive(Debug)]
-pub struct CheckedSplit(Vec<ValidatorPubkey>);
+pub struct CheckedSplit {
+    /// Empty if the cluster creates new keys.
+    validators: Vec<ValidatorPubkey>,
+    /// The genesis validators root of their chain.
+    chain: Option<Root>,
+}
 
 impl CheckedSplit {
     /// For a plan of new validators.
-    #[cfg(test)]
-    pub(super) const NO_KEYS: Self = Self(Vec::new());
+    pub(super) const NO_KEYS: Self = Self { validators: Vec::new(), chain: None };
 
-    /// Runs the checks for planning a cluster. `address` is its withdrawal address.
+    /// Runs the organizer's checks. `address` is the cluster's withdrawal address. A lobby can stay
+    /// open for days, so they run for the plan, before the keys leave the old validator client, and
+    /// before the key ceremony.
     pub(super) async fn for_organizer(
         checks: &impl SplitChecks,
         keys: &[ValidatorPubkey],
         network: &str,
         address: &str,
     ) -> Result<Self, UiError> {
-        checks.check_validators(keys, network, address).await?;
-        checks.check_copies(keys).await?;
-        Ok(Self(keys.to_vec()))
+        let checked = Self::for_participant(checks, keys, network, address).await?;
+        if !keys.is_empty() {
+            checks.check_copies(keys).await?;
+        }
+        Ok(checked)
     }
 
     /// Runs the checks for accepting an invitation.
@@ -62,25 +65,30 @@ impl CheckedSplit {
         network: &str,
         address: &str,
     ) -> Result<Self, UiError> {
-        checks.check_validators(keys, network, address).await?;
-        Ok(Self(keys.to_vec()))
+        if keys.is_empty() {
+            return Ok(Self::NO_KEYS);
+        }
+
+        let chain = checks.check_validators(keys, network, address).await?;
+        Ok(Self { validators: keys.to_vec(), chain: Some(chain) })
     }
 
-    /// Runs the checks for starting the key ceremony. It looks for copies again, because a lobby
-    /// can stay open for days. Also returns the genesis validators root.
-    pub(super) async fn for_ceremony(
+    /// Runs the organizer's checks again, for the plan of an open lobby.
+    pub(super) async fn for_plan(
         checks: &impl SplitChecks,
-        keys: &[ValidatorPubkey],
-    ) -> Result<(Self, Option<Root>), UiError> {
-        let chain = checks.check_finality(keys).await?;
-        checks.check_copies(keys).await?;
-        Ok((Self(keys.to_vec()), chain))
+        plan: &ClusterPlan,
+    ) -> Result<Self, UiError> {
+        Self::for_organizer(checks, &plan.split, &plan.network, &plan.withdrawal_address).await
+    }
+
+    pub(super) const fn chain(&self) -> Option<Root> {
+        self.chain
     }
 
     /// Fails unless `planned` are the validators that were checked. They can differ if another
     /// lobby replaced the original one while the checks were running.
     pub(super) fn require_keys(&self, planned: &[ValidatorPubkey]) -> Result<(), UiError> {
-        if self.0 == planned { Ok(()) } else { Err(Refusal::SplitPlanChanged.into()) }
+        if self.validators == planned { Ok(()) } else { Err(Refusal::SplitPlanChanged.into()) }
     }
 }
 
@@ -91,8 +99,9 @@ mod tests {
     #[test]
     fn proof_counts_only_for_its_keys() {
         let [checked, other] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
-        assert_eq!(CheckedSplit(vec![checked]).require_keys(&[checked]), Ok(()));
-        assert!(CheckedSplit(vec![checked]).require_keys(&[checked, other]).is_err());
+        let proof = CheckedSplit { validators: vec![checked], chain: None };
+        assert_eq!(proof.require_keys(&[checked]), Ok(()));
+        assert!(proof.require_keys(&[checked, other]).is_err());
         assert!(CheckedSplit::NO_KEYS.require_keys(&[other]).is_err());
     }
 }

@@ -21,7 +21,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let settings = SettingsHandle::new(&home, Default::default());
     let installation = Arc::new(Installation::at(home.join("state")));
     let importer = ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation));
-    let resources = LobbyResources { home: home.clone(), settings, installation, importer };
+    let resources = LobbyResources::new(home.clone(), settings, installation, importer);
     let request = PlanClusterRequest {
         name: "Family".into(),
         network: "mainnet".into(),
@@ -117,7 +117,7 @@ async fn real_node_and_practice_node_refuse_the_invitations_of_each_other() {
         let installation = Arc::new(Installation::at(home.join("state")));
         let importer =
             ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation));
-        let resources = LobbyResources { home, settings, installation, importer };
+        let resources = LobbyResources::new(home, settings, installation, importer);
         let (node, _task) =
             FormingHandle::open(resources, &TaskMonitor::default(), CancellationToken::new());
 

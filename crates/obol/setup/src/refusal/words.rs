@@ -12,8 +12,10 @@ use super::Refusal;
 
 impl From<Refusal> for UiError {
     fn from(refusal: Refusal) -> Self {
-        let is_history =
-            matches!(refusal, Refusal::UnusableHistory { .. } | Refusal::NotInHistory { .. });
+        let is_history = matches!(
+            refusal,
+            Refusal::NoHistory | Refusal::UnusableHistory { .. } | Refusal::NotInHistory { .. }
+        );
         let details = match &refusal {
             Refusal::TooManyAddresses { different, most } => {
                 Some(text!("definition.tooManyAddresses", different, most))
@@ -65,9 +67,12 @@ impl fmt::Display for Refusal {
             Self::UnusableKeystores { error } => describe_keys_error(error),
             Self::KeystoresNotOpen => text!("split.notOpen"),
             Self::OtherKeystores => text!("split.otherKeys"),
-            Self::KeysNotRemoved => text!("split.notRemoved"),
+            Self::RemovalFailed { error } => sentence(&error.to_string()),
+            Self::KeysNotRemoved { obstacle } => text!("split.notRemoved", obstacle),
+            Self::NoBeaconNode => text!("split.noBlockCheck"),
             Self::SplitNeedsHearth => text!("split.onlyHearth"),
             Self::SplitPlanChanged => text!("split.planChanged"),
+            Self::NoHistory => text!("split.noHistory"),
             Self::UnusableHistory { error } => sentence(&text!("split.historyUnusable", error)),
             Self::NotInHistory { validator } => {
                 text!("split.unlisted", validator = validator.abbreviated())

@@ -11,18 +11,18 @@ use std::sync::Arc;
 use hearth_api::commands::{
     AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, CreateEnrRequest,
     FindKeystoresReply, FindKeystoresRequest, FormingCommands, FormingReply, FormingRequest,
-    InviteReply, LeaveFormingRequest, LinkCode, LinkCodeRequest, OpenKeystoresReply,
-    OpenKeystoresRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
-    ReadInviteRequest, RemainingKeys, RemainingKeysRequest, ReopenSeatRequest, SaveInviteRequest,
+    InviteReply, LeaveFormingRequest, LinkCode, LinkCodeRequest, OldClientReply, OldClientRequest,
+    OpenKeystoresReply, OpenKeystoresRequest, PlanChangeRequest, PlanClusterRequest,
+    ReadChangeRequest, ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest,
     SetDefinitionRequest, SetReachRequest, SetReadyRequest, TakeSeatRequest,
 };
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_clients::sufficient_gib;
-use hearth_runtime::{absolute, run_blocking};
+use hearth_runtime::run_blocking;
 use hearth_setup::forming::{FormingHandle, LobbyOrder};
-use hearth_ssv_owner::CopyWatch;
 use hearth_ssv_owner::committee::CommitteeService;
+use hearth_ssv_owner::{CopyWatch, SsvTasks};
 use hearth_stake::StakeService;
 use hearth_status::Publisher;
 
@@ -36,6 +36,8 @@ pub(super) struct FormingHandler {
     pub(super) forming: FormingHandle,
     /// Forms SSV committees, which have their own invitations instead of a lobby.
     pub(super) committee: Arc<CommitteeService>,
+    /// Holds the keys of a split among SSV operators.
+    pub(super) ssv: Arc<SsvTasks>,
     /// Detects key shares that someone has copied and registered with SSV.
     pub(super) copy_watch: Arc<CopyWatch>,
     pub(super) stake: Arc<StakeService<StakeHost>>,
@@ -60,6 +62,9 @@ impl FormingCommands for FormingHandler {
         &self,
         request: OpenKeystoresRequest,
     ) -> Result<OpenKeystoresReply, UiError> {
+        // The owner has turned from SSV operators to a cluster.
+        self.ssv.close_keystores();
+
         // All keys in a split need the same withdrawal address, and the `first` validator decides
         // which. If the keystores are being reopened after a restart, the existing plan names that
         // validator.
@@ -70,27 +75,13 @@ impl FormingCommands for FormingHandler {
         };
         let first = request.validator.or(planned_first);
 
-        let check = |keys| async move {
-            let mut reply = Box::pin(self.stake.find_splittable_validators(keys, first)).await;
-            Box::pin(self.exclude_copied_validators(&mut reply)).await;
-            Box::pin(self.stake.check_for_pool(&mut reply)).await;
-            reply
-        };
+        let check = |keys| Box::pin(self.find_splittable(keys, first));
         self.forming.open_keystores(&request, check).await
     }
 
-    async fn remaining_keys(
-        &self,
-        request: RemainingKeysRequest,
-    ) -> Result<RemainingKeys, UiError> {
-        let folder = absolute(&request.folder)?;
-        let home = std::env::home_dir();
-        let search = move || {
-            let found =
-                hearth_cluster::remaining_keys(&folder, &request.validators, home.as_deref());
-            Ok::<_, UiError>(found)
-        };
-        run_blocking(search).await
+    async fn old_client(&self, request: OldClientRequest) -> Result<OldClientReply, UiError> {
+        let for_cluster = |request| Box::pin(self.forming.old_client(request, self));
+        self.ssv.old_client(request, for_cluster).await
     }
 
     async fn forming(&self, _: FormingRequest) -> Result<FormingReply, UiError> {

@@ -32,12 +32,12 @@ impl Setup {
         // If the node is about to open a cluster, restoring a backup must not replace it.
         importer.set_open(!waits_for_setup);
 
-        let resources = LobbyResources {
-            home: base.path().to_owned(),
-            settings: base.settings.clone(),
-            installation: Arc::clone(&base.installation),
-            importer: importer.clone(),
-        };
+        let resources = LobbyResources::new(
+            base.path().to_owned(),
+            base.settings.clone(),
+            Arc::clone(&base.installation),
+            importer.clone(),
+        );
         // Finish setting up any cluster whose key ceremony was interrupted after its files were
         // written.
         finish_interrupted_setups(&resources).await;

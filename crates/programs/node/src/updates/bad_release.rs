@@ -218,7 +218,7 @@ async fn restarts(seats: Vec<OperatorStatus>) -> bool {
     let installation = Arc::new(Installation::at(home.join("state")));
     let importer = ClusterImporter::new(&home, Default::default(), Arc::clone(&installation));
     let updates = Updates::new(home.join("hearth"), &home).turned_off();
-    let lobby = LobbyResources { home, settings: settings.clone(), installation, importer };
+    let lobby = LobbyResources::new(home, settings.clone(), installation, importer);
     let mut view =
         NodeView { clusters: vec![ClusterView { seats, ..cluster_view() }], ..NodeView::default() };
     view.node.state = NodeState::Running;

@@ -45,7 +45,7 @@ impl Lobby {
         if self.change.is_some() {
             return Err(Refusal::ChangeNeedsHearth.into());
         }
-        if self.split().is_some() {
+        if self.split_terms().is_some() {
             return Err(Refusal::SplitNeedsHearth.into());
         }
         if self.shared_plan().is_some() {

@@ -99,8 +99,12 @@ impl Lobby {
             }
         };
 
+        let split = match self.release_split(resources).await {
+            Ok(split) => split,
+            Err(error) => return self.record_failure(error.remedy.into()),
+        };
+
         let me = self.own_seat();
-        let split = self.split();
         let peers = self.peer_addresses();
         let part = NewClusterCeremony {
             folder: &self.folder,
@@ -251,6 +255,7 @@ mod tests {
     use std::sync::Arc;
 
     use hearth_api::forming::LeaveFormingRequest;
+    use hearth_cluster::removal::Removal;
     use hearth_cluster::{OldHistory, VerifyOptions};
     use hearth_crypto::SecretKey;
     use hearth_crypto::k1::NodeKey;
@@ -277,7 +282,7 @@ mod tests {
         let installation = Arc::new(Installation::at(home.join("state")));
         let verify = VerifyOptions::from_settings(&settings.in_effect());
         let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation));
-        let resources = LobbyResources { home, settings, installation, importer };
+        let resources = LobbyResources::new(home, settings, installation, importer);
         let local = LocalNode {
             nickname: "Ana".into(),
             listen: vec!["127.0.0.1:0".into()],
@@ -347,6 +352,37 @@ mod tests {
             lobby.problem
         );
         assert!(!lobby.is_in_ceremony() && !OldHistory::path_in(&folder).exists());
+    }
+
+    // Shows: split-after-removal
+    #[tokio::test]
+    async fn whole_keys_only_enter_a_ceremony_once_they_have_left_the_old_client() {
+        let (resources, local, folder, _place) = node();
+        let secret = SecretKey::from_bytes(&[7; 32]).unwrap();
+        let split = SplitTerms::new([secret.public_key().to_bytes()], 1);
+        let terms = ClusterTerms { split: Some(split), ..terms() };
+        let key = make_key(&folder).unwrap();
+        let me = (Enr::create(&key).text().to_owned(), "Sam".to_owned());
+        let organizer = Organizer::new(terms, me, clock::now(), &mut rand::rng());
+        let parts = (key, Side::Organizer(Box::new(organizer)), local);
+        let mut lobby = Lobby::new(&resources, folder.clone(), parts).unwrap();
+        lobby.keys = [secret].into();
+        let validators = lobby.announced_plan().split;
+
+        assert!(lobby.release_split(&resources).await.is_err(), "nothing shows that they're gone");
+
+        let state_gone = |removal: &mut Removal| {
+            removal.state_client_is_gone();
+            Ok(())
+        };
+        resources.old_clients.run(&validators, state_gone).await.unwrap();
+        assert_eq!(lobby.release_split(&resources).await.unwrap().unwrap().keys.len(), 1);
+
+        resources.old_clients.open(&validators, None).unwrap();
+        assert!(lobby.release_split(&resources).await.is_err(), "each attempt is checked");
+
+        std::fs::write(folder.join(JOURNAL), "sealed").unwrap();
+        assert!(lobby.release_split(&resources).await.is_ok(), "a ceremony can always resume");
     }
 
     /// Lobby of a participant. `is_seated`: the organizer has given it the seat.

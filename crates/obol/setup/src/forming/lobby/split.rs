@@ -8,64 +8,78 @@ use std::sync::Arc;
 use hearth_api::error::UiError;
 use hearth_api::split::OldHistoryView;
 use hearth_cluster::{OldHistory, history_near};
+use hearth_lobby::SplitTerms;
 use hearth_obol::ceremony::Split;
+use hearth_runtime::run_blocking;
 use hearth_slashing_data::SlashingDataError;
 use hearth_text::text;
 
+use super::super::LobbyResources;
 use super::super::kept::Side;
-use super::super::keystores::{Keystores, pick_keys};
+use super::super::keystores::{Keys, Keystores, pick_keys};
 use super::Lobby;
+use crate::ceremony::JOURNAL;
 use crate::refusal::Refusal;
 
 impl Lobby {
+    /// Returns the terms of the split, or `None` if the ceremony creates new keys.
+    pub(super) fn split_terms(&self) -> Option<&SplitTerms> {
+        self.side.terms()?.split.as_ref()
+    }
+
     /// Returns the key ceremony's input for a split, or `None` if the ceremony creates new keys.
-    pub(super) fn split(&self) -> Option<Split> {
-        let terms = match &self.side {
-            Side::Organizer(organizer) => organizer.terms(),
-            Side::Participant(participant) => &participant.invite().terms,
-            Side::External(_) => return None,
-        };
-        let split = terms.split.as_ref()?;
-        Some(Split {
-            validators: split.validators(),
-            registered_at_s: split.planned_s,
+    ///
+    /// This is the only way from the whole keys into a ceremony, so it fails unless they're gone
+    /// from the old validator client. From here on they can't be put back, because the other
+    /// operators can end up with a cluster that signs even if the ceremony fails on this node.
+    pub(super) async fn release_split(
+        &mut self,
+        resources: &LobbyResources,
+    ) -> Result<Option<Split>, UiError> {
+        let Some(terms) = self.split_terms() else { return Ok(None) };
+        let split = Split {
+            validators: terms.validators(),
+            registered_at_s: terms.planned_s,
             keys: Arc::clone(&self.keys),
-        })
+        };
+
+        // A ceremony with a journal has been here before, and may hold this node's only key share.
+        let resumes = self.folder.join(JOURNAL).exists();
+        if !split.keys.is_empty() && !resumes {
+            let validators = self.announced_plan().split;
+            let old_clients = resources.old_clients.clone();
+            let _removed = run_blocking(move || old_clients.release(&validators)).await?;
+        }
+        Ok(Some(split))
     }
 
     /// Whether this node organizes a split, but doesn't have the keys. They're only held in memory,
     /// so this happens after a restart.
     pub(in super::super) fn needs_keys(&self) -> bool {
         let is_organizer = matches!(self.side, Side::Organizer(_));
-        is_organizer && self.keys.is_empty() && !self.is_formed() && self.split().is_some()
+        is_organizer && self.keys.is_empty() && !self.is_formed() && self.split_terms().is_some()
     }
 
-    /// Checks that the organizer may start a split. The keys must already be gone from the old
-    /// validator client, because the other operators can end up with a cluster that signs even if
-    /// the ceremony fails on this node.
-    pub(in super::super) fn check_split(&self, are_keys_removed: bool) -> Result<(), UiError> {
-        match self.split() {
-            Some(_) if self.needs_keys() => Err(Refusal::KeystoresNotOpen.into()),
-            Some(_) if !are_keys_removed => Err(Refusal::KeysNotRemoved.into()),
-            _ => Ok(()),
-        }
+    /// The whole keys that this node is about to split.
+    pub(in super::super) fn keys(&self) -> Keys {
+        Arc::clone(&self.keys)
     }
 
     /// Takes the keys to split from `keystores`, if this lobby still needs them. Fails if one is
     /// missing.
     pub(in super::super) fn offer_keys(&mut self, keystores: &Keystores) -> Result<(), UiError> {
-        if self.needs_keys()
-            && let Some(split) = self.split()
-        {
-            let picked = pick_keys(&keystores.keys, &split.validators);
-            self.keys = picked.ok_or(Refusal::OtherKeystores)?;
-
-            let plan = self.announced_plan();
-            let mut origin = keystores.origin.clone();
-            origin.validators.retain(|validator| plan.split.contains(&validator.pubkey));
-            self.found_history = history_near(Path::new(&origin.folder), &plan.network);
-            self.keys_to_remove = Some(origin);
+        if !self.needs_keys() {
+            return Ok(());
         }
+
+        let plan = self.announced_plan();
+        self.keys = pick_keys(&keystores.keys, &plan.split).ok_or(Refusal::OtherKeystores)?;
+
+        let mut origin = keystores.origin.clone();
+        origin.validators.retain(|validator| plan.split.contains(&validator.pubkey));
+        let folder = origin.folder.as_deref().map(Path::new);
+        self.found_history = folder.and_then(|folder| history_near(folder, &plan.network));
+        self.keys_to_remove = Some(origin);
         Ok(())
     }
 

@@ -49,7 +49,7 @@ impl Node {
         let installation = Arc::new(Installation::at(home.join("state")));
         let importer =
             ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation));
-        Self { resources: LobbyResources { home, settings, installation, importer }, lobby: None }
+        Self { resources: LobbyResources::new(home, settings, installation, importer), lobby: None }
     }
 
     async fn order(&mut self, order: LobbyOrder) -> Result<(), UiError> {

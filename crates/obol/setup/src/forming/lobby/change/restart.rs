@@ -141,7 +141,7 @@ pub(super) mod tests {
         let installation = Arc::new(Installation::at(place.path().join("state")));
         let verify = VerifyOptions::from_settings(&settings.in_effect());
         let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation));
-        (folders, LobbyResources { home, settings, installation, importer }, place)
+        (folders, LobbyResources::new(home, settings, installation, importer), place)
     }
 
     pub(in super::super) fn kept(side: Side) -> StoredLobby {
