@@ -1,6 +1,7 @@
 //! Commands for validators in SSV Network.
 
-use hearth_types::Wei;
+use hearth_sim::validator_client::{Behavior, MockValidatorClient};
+use hearth_types::{Root, ValidatorPubkey, Wei};
 
 use super::*;
 
@@ -25,7 +26,7 @@ fn only_the_named_validator_is_split(work: &WorkingFolder, for_ssv: &str) {
         );
 
         let printed = output_text(&work.hearth(&format!("{command} --split-validators {named}")));
-        assert!(printed.contains("will be slashed"), "{printed}");
+        assert!(printed.contains("you'll be slashed"), "{printed}");
         for text in [printed, fs::read_to_string(work.path(file)).unwrap()] {
             assert!(text.contains(named) && !text.contains(other), "{text}");
         }
@@ -36,7 +37,7 @@ fn only_the_named_validator_is_split(work: &WorkingFolder, for_ssv: &str) {
 fn validators_are_split_for_operators_of_ssv_network() {
     let work = WorkingFolder::new();
     work.cluster("--cluster-dir c --num-validators 2");
-    work.succeeds("combine --cluster-dir c --output-dir keys");
+    work.combine();
     let vectors = workspace().join("crates/ssv/ssv/tests/vectors/operators.json");
     let vectors: Value = serde_json::from_slice(&fs::read(vectors).unwrap()).unwrap();
     for position in 0..5 {
@@ -50,15 +51,10 @@ fn validators_are_split_for_operators_of_ssv_network() {
     let split = format!(
         "ssv split --keys-dir keys {owner} --operator 221=public2 12=public0 220=public1 2047=public3"
     );
-    let unchecked =
-        work.hearth(&format!("{} --output-file unchecked.json", split.replace("--never-ran", "")));
-    assert!(
-        unchecked.status.success()
-            && output_text(&unchecked).contains("add --beacon-node URL --network NETWORK")
-    );
+    work.refuses(&split.replace("--never-ran", ""), "no execution client is configured");
     work.refuses(&format!("{split} --data-dir c/node0"), "this node has a key share for validator");
     only_the_named_validator_is_split(&work, &split);
-    let made = work.splits(&split);
+    let made = work.succeeds(&split);
     for line in
         ["nonce 7 ", "nonce 8 ", "operators 12, 220, 221, 2047", "3 operators to sign", ADDRESS]
     {
@@ -95,8 +91,8 @@ fn validators_are_split_for_operators_of_ssv_network() {
     work.refuses("ssv check changed.json", "operators would ignore the registration");
 
     // Only the chain knows the rest.
-    assert!(checked.contains("Without access to the chain"), "{checked}");
-    for words in ["operators 12", "register keyshares.json", &format!("status {ADDRESS}")] {
+    let status = format!("status {ADDRESS}");
+    for words in ["operators 12", "check keyshares.json", "register keyshares.json", &status] {
         work.refuses(&format!("ssv {words}"), "no execution client is configured");
     }
     work.refuses("ssv status maya", "is not an address");
@@ -114,9 +110,10 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
         let shown = output_text(&work.hearth(words));
         assert!(lines.iter().all(|line| shown.contains(line)), "{words}: {shown}");
     };
-    work.refuses(&register, "--stake ETH");
+    let new = format!("{register} --beacon-node {}", ssv_world::beacon::serve(&[], &[]));
+    work.refuses(&new, "--stake ETH");
     // Fees of 0.01296 ETH, and the smallest collateral of the contract.
-    shows(&format!("{register} --stake 32"), &["value  0.0139 ETH", "stake  64 ETH (as entered)"]);
+    shows(&format!("{new} --stake 32"), &["value  0.0139 ETH", "stake  64 ETH (as entered)"]);
 
     let deposit = |key: &dyn ToString| json!({ "pubkey": key.to_string()[2..], "withdrawal_credentials": "02".repeat(32), "amount": 1_024_000_000_000_u64 });
     fs::write(
@@ -124,18 +121,24 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
         json!([deposit(&first), deposit(&second)]).to_string(),
     )
     .unwrap();
-    shows(
-        &register,
-        &["value  0.4307808 ETH", "stake  2048 ETH (deposit file)", "No beacon node has confirmed"],
-    );
+    shows(&new, &["value  0.4307808 ETH", "stake  2048 ETH (deposit file)"]);
 
     let beacon = ssv_world::beacon::serve(&[(first, 2048), (second, 64)], &[]);
+    work.refuses(&format!("{register} --beacon-node {beacon}"), "--fee-recipient ADDRESS");
+    let pool = format!("0x{}", "07".repeat(20));
+    work.refuses(
+        &format!("{register} --beacon-node {beacon} --fee-recipient {pool}"),
+        "hearth ssv fee-recipient",
+    );
+    let register = format!("{register} --fee-recipient {ADDRESS}");
     shows(&format!("{register} --beacon-node {beacon}"), &["stake  2112 ETH (beacon chain)"]);
     fs::create_dir(work.path("hearth")).unwrap();
     fs::write(work.path("hearth/settings.toml"), format!("beacon-nodes = ['{beacon}']")).unwrap();
     let one = hearth_ssv::KeysharesFile::new(file.validators()[..1].to_vec()).unwrap();
     fs::write(work.path("one.json"), one.to_json(hearth_types::UnixMillis::new(0))).unwrap();
-    work.succeeds(&format!("ssv register one.json {chain} --output-file sent.json"));
+    work.succeeds(&format!(
+        "ssv register one.json {chain} --fee-recipient {ADDRESS} --output-file sent.json"
+    ));
     let read =
         |name: &str| serde_json::from_slice::<Value>(&fs::read(work.path(name)).unwrap()).unwrap();
     let call = call_in(&work.path("sent.json"));
@@ -174,8 +177,9 @@ fn check_refuses_a_registration_that_has_paid_for_less_stake() {
     let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
     let key =
         ssv_world::split(work.folder.path(), "keyshares.json", (1, 0)).validators()[0].validator();
+    let beacon = ssv_world::beacon::serve(&[], &[]);
     work.succeeds(&format!(
-        "ssv register keyshares.json {chain} --stake 32 --output-file sent.json"
+        "ssv register keyshares.json {chain} --beacon-node {beacon} --stake 32 --output-file sent.json"
     ));
     contract.lock().unwrap().send(&call_in(&work.path("sent.json"))).unwrap();
     work.succeeds(&format!("ssv check keyshares.json {chain}"));
@@ -206,7 +210,7 @@ fn ssv_commands_name_key_shares_that_cannot_sign_or_were_copied() {
     let contract = Arc::new(Mutex::new(ssv_world::Contract::new()));
     let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
     work.cluster("--cluster-dir c --num-validators 1");
-    work.succeeds("combine --cluster-dir c --output-dir keys");
+    work.combine();
     fs::write(work.path("other"), ssv_world::operator_key(4)).unwrap();
     let split = format!(
         "ssv split --keys-dir keys --owner-address {ADDRESS} --never-ran {chain} --operator 220 221 223"
@@ -216,12 +220,13 @@ fn ssv_commands_name_key_shares_that_cannot_sign_or_were_copied() {
         &format!("{split} 12=other"),
         "operator 12 is registered with a different public key",
     );
-    assert!(work.succeeds(&format!("{split} 12")).contains("hearth ssv check keyshares.json"));
+    assert!(work.succeeds(&format!("{split} 12")).contains("hearth ssv register keyshares.json"));
 
     let file =
         hearth_ssv::KeysharesFile::parse(&fs::read(work.path("keyshares.json")).unwrap()).unwrap();
     let validator = file.validators()[0].validator();
     validator_with_another_signer_is_not_registered(&work, &chain, validator);
+    key_is_taken_out_of_its_client(&work, &split.replace("--never-ran", ""), validator);
     let mut zeros = file.validators()[0].data().to_bytes();
     zeros[96..].fill(0);
     let parts = (&ssv_world::IDS[..], &validator.as_bytes()[..], &zeros[..]);
@@ -243,28 +248,62 @@ fn ssv_commands_name_key_shares_that_cannot_sign_or_were_copied() {
     commands_find_a_copy(&work, &file.validators()[0]);
 }
 
-/// The validator of `keyshares.json` is also that of the cluster in the folder `c`.
+/// The validator of `keyshares.json` was split with a false `--never-ran`, and is also that of the
+/// cluster in the folder `c`.
 fn validator_with_another_signer_is_not_registered(
     work: &WorkingFolder,
     chain: &str,
-    validator: hearth_types::ValidatorPubkey,
+    validator: ValidatorPubkey,
 ) {
     let attesting =
         ssv_world::beacon::serve_active(&[validator], ssv_world::beacon::Rewards::Attested);
     for command in ["check", "register --stake 32"] {
-        let command = format!("ssv {command} keyshares.json {chain}");
+        let command = format!("ssv {command} keyshares.json {chain} --fee-recipient {ADDRESS}");
         work.refuses(&format!("{command} --beacon-node {attesting}"), "signed recently");
         work.refuses(
-            &format!("{command} --data-dir c/node0"),
+            &format!("{command} --beacon-node {attesting} --data-dir c/node0"),
             "this node has a key share for validator",
         );
-        let unchecked = work.hearth(&command);
-        let shown = output_text(&unchecked);
-        assert!(
-            unchecked.status.success() && shown.contains("hasn't checked whether another client"),
-            "{shown}"
-        );
+        work.refuses(&command, "no beacon node is responding");
     }
+}
+
+/// Runs `split` for the only key in the folder `keys`, which a validator client has.
+fn key_is_taken_out_of_its_client(work: &WorkingFolder, split: &str, validator: ValidatorPubkey) {
+    let split = format!("{split} 12 --output-file moved.json");
+    work.refuses(&split, "no beacon node is responding");
+    let beacon = ssv_world::beacon::serve_active(&[validator], ssv_world::beacon::Rewards::Missed);
+    let split = format!("{split} --beacon-node {beacon}");
+    work.refuses(&split, "--fee-recipient ADDRESS");
+    work.refuses(&format!("{split} --fee-recipient {OTHER}"), "--keymanager-url URL");
+
+    let client =
+        MockValidatorClient::start(Behavior::Lodestar, &[validator], Root::new([0x11; 32]));
+    client.set_fee_recipient(validator, OTHER.parse().ok());
+    client.set_signed(validator, hearth_types::Epoch::new(89), hearth_types::Epoch::new(90));
+    fs::write(work.path("token"), client.token()).unwrap();
+    let split = format!(
+        "{split} --keymanager-url {} --keymanager-token-file token --key-copy-dir copy \
+         --key-copy-password-file keys/password.txt",
+        client.address()
+    );
+    let mut command = command_in(work.folder.path(), hearth());
+    command.args(split.split_whitespace()).stdin(Stdio::null());
+    let mut running = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+
+    let mut told = String::new();
+    for line in BufReader::new(running.stderr.take().unwrap()).lines().map(Result::unwrap) {
+        if line.contains("old client has deleted the keys") {
+            assert!(client.keys().is_empty() && !work.path("moved.json").exists());
+            client.stop();
+        } else if line.contains("old client has stopped") {
+            client.start_again();
+        }
+        told.push_str(&line);
+    }
+    let made = output_text(&running.wait_with_output().unwrap());
+    assert!(made.contains(&format!("moved.json --fee-recipient {OTHER}")), "{told}\n{made}");
+    assert!(told.contains("graffiti isn't carried over") && made.contains("old-clients"), "{made}");
 }
 
 /// Registers these key shares of the folder `keys` on a new chain, and then a copy of them.
@@ -307,12 +346,14 @@ fn commands_find_a_copy(work: &WorkingFolder, shares: &hearth_ssv::KeyShares) {
     contract.lock().unwrap().add_copy(shares);
     assert_warnings(true);
     work.refuses(&format!("{split} --cluster-dir after {chain}"), COPIED);
-    let blind = work.hearth(&format!("{split} --cluster-dir after"));
-    assert!(
-        blind.status.success() && output_text(&blind).contains("hasn't checked for copies"),
-        "{}",
-        output_text(&blind)
-    );
+
+    // Without an execution client, the search is left to each node.
+    work.succeeds(&format!("{split} --cluster-dir after"));
+    work.succeeds("charon import after/node1 --data-dir imported");
+    for (folder, is_marked) in [("before/node0", false), ("after/node0", true), ("imported", true)]
+    {
+        assert_eq!(work.path(folder).join("unchecked-split.json").exists(), is_marked, "{folder}");
+    }
 }
 
 // Shows: copied-key-shares

@@ -6,6 +6,7 @@
 //! withdrawal                   the address that a validator withdraws to
 //! duties, stake                validators' attestations and stake on the beacon chain
 //! handover                     checks that a validator has stopped before its key is split
+//! fee_recipient                checks that the fees go where the owner has confirmed
 //! change_refusal               why a change to registered validators is refused
 //! start_refusal                why operators must not start signing yet
 //! chain, transaction           the contract's state, and preparing a call for the wallet
@@ -32,6 +33,7 @@ mod deposit;
 mod deposit_network;
 mod duties;
 mod error;
+mod fee_recipient;
 mod follow;
 mod handover;
 mod keyshares;
@@ -49,7 +51,7 @@ pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers,
     save_ceremony,
 };
-pub use chain::{ChainError, ChainSource, check_client, followed_chain};
+pub use chain::{ChainError, ChainSource, check_client, followed_network};
 pub use change_refusal::ChangeRefusal;
 pub use changes::{ChangeOrder, prepare_change};
 pub use choice::{TypedOperators, choice_warnings, parse_numbers, parse_operator, parse_operators};
@@ -62,8 +64,9 @@ pub use duties::{
     ChainState, DutiesError, DutyReport, ValidatorDuties, indexed_validators, latest_duties,
 };
 pub use error::SsvError;
+pub use fee_recipient::{AccountFees, FeeRecipientRefusal};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
-pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
+pub use handover::{EarlierHistory, Handover, HandoverError, Silence, check_own_clusters};
 pub use hearth_ssv::ceremony::{Change, Proofs, Terms};
 pub use hearth_ssv::contract::{
     ClusterSnapshot, ContractRefusal, Currency, DepositDue, Funding, OperatorFacts,
@@ -76,8 +79,8 @@ pub use hearth_ssv::{
 pub use hearth_ssv_registry::{Progress, ssv_network};
 pub use keyshares::{check_output, check_own_shares, read_keyshares, split_for_ssv};
 pub use registration::{
-    ChainCheck, Coverage, RegistrationPlan, check_before_registration, check_for_web_app,
-    check_on_chain, check_terms, copy_warnings, plan_registration,
+    ChainCheck, RegistrationOrder, RegistrationPlan, check_before_registration, check_on_chain,
+    check_terms, copy_warnings, plan_registration,
 };
 pub use report::{
     ClusterReport, OperatorReport, StatusReport, Subject, look_up, missing_funds, operators, status,

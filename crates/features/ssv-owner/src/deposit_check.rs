@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use hearth_api::check::Objection;
 use hearth_api::lido::Lido;
-use hearth_api::payment::Objection;
 use hearth_home::Installation;
 use hearth_runtime::sentence;
 use hearth_settings::SettingsHandle;
@@ -125,7 +125,7 @@ impl RegistrationCheck {
     fn start(&self, read: &mut RegistrationRead, path: PathBuf) -> Result<(), Objection> {
         let url = self
             .settings
-            .execution_client()
+            .log_client()
             .ok_or_else(|| Objection::Unknown(text!("payment.ssv.noClient")))?;
         let ssv = self.settings.in_effect().ssv;
         let private = ssv.network.and_then(|network| ssv.network_on(network.chain_id));
@@ -190,8 +190,8 @@ mod tests {
     use hearth_settings::Settings;
 
     use super::*;
-    use crate::commands::{Coverage, DoppelgangerSources, StakeSources, plan_registration};
-    use crate::ssv_world::{Contract, serve, split};
+    use crate::commands::{DoppelgangerSources, RegistrationOrder, plan_registration};
+    use crate::ssv_world::{Contract, beacon, serve, split};
 
     #[test]
     fn deposit_needs_registered_key_shares_whose_fees_are_covered_on_the_network_of_its_file() {
@@ -224,17 +224,26 @@ mod tests {
                 "amount": ether * 1_000_000_000, "fork_version": fork_version }]);
             std::fs::write(home.path().join("deposit_data.json"), entries.to_string()).unwrap();
         };
+        let beacon_nodes = &[beacon::serve(&[], &[])];
         let register = || {
-            let stake = StakeSources { keyshares: Some(&path), ..StakeSources::default() };
             let source =
                 ChainSource { execution_client: &url, installation: &installation, private: None };
-            let signers =
-                DoppelgangerSources { home: home.path(), beacon_nodes: &[], on_wait: &|_, _| true };
-            plan_registration(&file, Coverage { days: 180, stake }, signers, source, &mut |_, _| {
-                true
-            })
+            let order = RegistrationOrder {
+                file: &file,
+                path: Some(&path),
+                stake_eth: None,
+                fee_recipient: None,
+                signers: DoppelgangerSources {
+                    home: home.path(),
+                    beacon_nodes,
+                    on_wait: &|_, _| true,
+                },
+            };
+            plan_registration(order, 180, source, &mut |_, _| true)
         };
 
+        std::fs::write(home.path().join("deposit_data.json"), "[{").unwrap();
+        assert!(matches!(register(), Err(ChainError::DepositFile { .. })));
         write_deposit("00000000", 32);
         assert!(matches!(register(), Err(ChainError::DepositNetwork(560_048))));
         write_deposit("10000910", 32);

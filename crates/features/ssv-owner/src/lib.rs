@@ -43,10 +43,10 @@ pub mod link;
 #[path = "../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]
 mod ssv_world;
 
-pub use copy_watch::{CopyVerdict, CopyWatch, SplitRefusal};
+pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use deposit_check::RegistrationCheck;
 pub use following::SsvFollow;
 pub use host::{ChainHost, HomeFacts, KnownOperator};
 pub use names::SsvNames;
-pub use splitter::{KeySplitter, run_splitter};
+pub use splitter::{KeySplitter, OpenedKeystores, SplitPermit, SplitterError, run_splitter};
 pub use tasks::SsvTasks;

@@ -28,8 +28,10 @@ pub(crate) enum Refusal {
     /// The owner's nonce (how many validators their account has ever registered) wasn't given, and
     /// there is no execution client to look it up.
     NeedsNonce,
-    /// Before existing keys are split, the owner must confirm that their old clients have stopped.
-    StopUnconfirmed,
+    /// No keystores are open for a split.
+    KeystoresClosed,
+    /// The split of the open keystores hasn't passed its checks for this network.
+    SplitUnplanned,
     /// The number of days to pay fees for isn't between 1 and `MAX_PAYMENT_DAYS`.
     DaysOutOfRange,
 

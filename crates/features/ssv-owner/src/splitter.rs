@@ -1,19 +1,24 @@
 //! The child process that splits full validator keys into key shares for SSV operators. It has no
 //! network access, and its parent never sees a key.
 //!
-//! They talk over a pipe, in two steps:
+//! They talk over a pipe:
 //!
 //! 1. The parent sends the chosen validators and the password. The child opens the keystores, and
 //!    reports the validators' public keys.
-//! 2. The parent checks those against the chain, and sends the operators. The child writes the key
-//!    shares file.
+//! 2. Before the old validator client deletes the keys, the child writes an encrypted copy of them,
+//!    and opens it again.
+//! 3. The parent sends the operators once its checks have passed. The child writes the key shares
+//!    file, and exits.
 
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::mpsc;
+use std::time::Duration;
 
 use hearth_api::secret::Secret;
-use hearth_cluster::{KeysError, read_chosen_keys};
+use hearth_cluster::removal::{KeyCopy, KeysRemoved};
+use hearth_cluster::{ExistingKeys, KeysError, read_chosen_keys};
 use hearth_signer_process::{
     KillOnDrop, SignerError, detach_from_terminal, give_up_network, receive, send, send_json,
 };
@@ -24,23 +29,28 @@ use thiserror::Error;
 use zeroize::Zeroizing;
 
 use crate::commands::{
-    KeysharesFile, Operators, Registration, parse_operator, read_keyshares, split_for_ssv,
+    KeysharesFile, Operators, Registration, Silence, parse_operator, read_keyshares, split_for_ssv,
 };
+
+/// The child exits after this time, so that an abandoned handover leaves no keys in memory.
+pub(crate) const SPLITTER_LIFETIME: Duration = Duration::from_hours(4);
 
 /// Receives the number of finished keys and the total, and returns `false` to stop.
 type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
 
-/// Reason why keys were not split. No file was written.
+/// Reason why keys were not split. No key shares file was written.
 #[derive(Debug, Deserialize, Error, Serialize)]
 #[error("{}", self.explain())]
 pub enum SplitterError {
     /// A keystore or its password is missing.
-    Missing(#[serde(with = "one_text")] Explanation),
+    Missing(Explanation),
     /// The keystores cannot be read.
-    Keystores(#[serde(with = "one_text")] Explanation),
-    /// The key shares cannot be made or written.
-    Shares(#[serde(with = "one_text")] Explanation),
-    /// The child process couldn't be started, or has failed.
+    Keystores(Explanation),
+    /// The key shares or the copy of the keys cannot be made, written or read.
+    Output(Explanation),
+    /// The proof of removal doesn't cover the opened keys.
+    NotRemoved,
+    /// The child process couldn't be started, or has ended.
     Process(String),
     /// The caller has stopped it.
     Interrupted,
@@ -51,33 +61,17 @@ impl Explain for SplitterError {
         match self {
             Self::Missing(explanation)
             | Self::Keystores(explanation)
-            | Self::Shares(explanation) => explanation.clone(),
-            Self::Process(reason) => {
-                Explanation::new(format!("the key splitting process failed: {reason}"), "Try again")
-            }
+            | Self::Output(explanation) => explanation.clone(),
+            Self::NotRemoved => Explanation::new(
+                "these keys haven't been removed from the old validator client",
+                "Open the keystores again",
+            ),
+            Self::Process(reason) => Explanation::new(
+                format!("the key splitting process failed: {reason}"),
+                "Open the keystores again",
+            ),
             Self::Interrupted => Explanation::without_remedy("stopped"),
         }
-    }
-}
-
-/// Serializes an explanation as a single string, which parents and children of all versions can
-/// read.
-mod one_text {
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    use super::Explanation;
-
-    pub(super) fn serialize<S: Serializer>(
-        value: &Explanation,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(value)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<Explanation, D::Error> {
-        String::deserialize(deserializer).map(Explanation::without_remedy)
     }
 }
 
@@ -87,6 +81,14 @@ impl From<SignerError> for SplitterError {
     }
 }
 
+/// Why key shares may be written for the opened keys.
+pub enum SplitPermit {
+    /// The old validator client has lost the keys, and the chain shows that nothing else signs.
+    Stopped(KeysRemoved, Silence),
+    /// The owner says that no client has run the validators. The registration checks that.
+    NeverRan,
+}
+
 /// Public facts about the opened keystores.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct OpenedKeystores {
@@ -94,17 +96,26 @@ pub struct OpenedKeystores {
     /// Sentences about files that were not used.
     pub left_out: Vec<String>,
     /// Warnings about the keys that are used.
-    #[serde(default)]
     pub warnings: Vec<String>,
 }
 
-/// A [`Registration`], in the form that is sent over the pipe.
+/// A message from the parent to its child.
+#[derive(Deserialize, Serialize)]
+enum Order {
+    Open { chosen: Vec<ValidatorPubkey>, password: Option<Secret> },
+    WriteCopy { folder: PathBuf, password: Secret },
+    ReopenCopy { folder: PathBuf, password: Secret },
+    Split(SplitOrder),
+}
+
+/// A [`Registration`] in the form that is sent over the pipe, and the file to write.
 #[derive(Deserialize, Serialize)]
 struct SplitOrder {
     /// Each as `NUMBER=KEY`.
     operators: Vec<String>,
     owner: String,
     first_nonce: OwnerNonce,
+    output: PathBuf,
 }
 
 /// A message from the child to its parent.
@@ -112,9 +123,8 @@ struct SplitOrder {
 enum Report {
     Progress(u64, u64),
     Opened(OpenedKeystores),
+    Reopened(KeyCopy),
     Written,
-    /// The error's [`Explanation`] follows in a separate message, with cause and remedy kept apart.
-    /// A parent from an earlier version leaves that message unread.
     Failed(SplitterError),
 }
 
@@ -122,7 +132,7 @@ enum Report {
 pub struct KeySplitter {
     orders: Box<dyn Write + Send>,
     reports: Box<dyn Read + Send>,
-    output: PathBuf,
+    validators: Vec<ValidatorPubkey>,
     _process: Option<KillOnDrop>,
 }
 
@@ -136,205 +146,201 @@ impl KeySplitter {
         keystores: &Path,
         chosen: &[ValidatorPubkey],
         password: Option<&Secret>,
-        output: &Path,
         progress: Progress<'_>,
     ) -> Result<(Self, OpenedKeystores), SplitterError> {
-        let mut splitter = Self::start(program, keystores, output)?;
-        // After an update, parent and child can be different versions. An older child that can't
-        // select validators rejects this message.
-        if !chosen.is_empty() {
-            send(&mut splitter.orders, &chosen)?;
-        }
-
-        let password = Zeroizing::new(serde_json::to_vec(&password).map_err(SignerError::from)?);
-        send_json(&mut splitter.orders, &password)?;
-        match splitter.outcome(progress)? {
-            Report::Opened(opened) => Ok((splitter, opened)),
-            _ => Err(SignerError::Ended.into()),
-        }
+        let mut splitter = Self::start(program, keystores)?;
+        let order = Order::Open { chosen: chosen.to_vec(), password: password.cloned() };
+        let Report::Opened(opened) = splitter.ask(&order, progress)? else {
+            return Err(SignerError::Ended.into());
+        };
+        splitter.validators.clone_from(&opened.validators);
+        Ok((splitter, opened))
     }
 
-    fn start(program: Option<&Path>, keystores: &Path, output: &Path) -> Result<Self, SignerError> {
+    fn start(program: Option<&Path>, keystores: &Path) -> Result<Self, SignerError> {
         let (child_orders, orders) = std::io::pipe()?;
         let (reports, child_reports) = std::io::pipe()?;
         let process = if let Some(program) = program {
             let mut command = Command::new(program);
-            command.args(["key-splitter", "--"]).args([keystores, output]);
+            command.args(["key-splitter", "--"]).arg(keystores);
             command.stdin(Stdio::from(child_orders)).stdout(Stdio::from(child_reports));
             detach_from_terminal(&mut command);
             Some(KillOnDrop(command.spawn()?))
         } else {
-            let keystores = keystores.to_owned();
-            let output = output.to_owned();
-            std::thread::Builder::new()
-                .spawn(move || serve(&keystores, &output, child_orders, child_reports))?;
+            serve_on_thread(keystores, child_orders, child_reports)?;
             None
         };
         Ok(Self {
             orders: Box::new(orders),
             reports: Box::new(reports),
-            output: output.to_owned(),
+            validators: Vec::new(),
             _process: process,
         })
     }
 
-    /// Has the child split the keys and write the key shares file. Returns the file's content.
+    /// Has the child write an encrypted copy of the keys into a new or empty folder.
+    pub fn write_copy(&mut self, folder: &Path, password: &Secret) -> Result<(), SplitterError> {
+        let order = Order::WriteCopy { folder: folder.to_owned(), password: password.clone() };
+        self.ask(&order, &mut |_, _| true).map(drop)
+    }
+
+    /// Has the child prove that a copy opens with `password`, and has all of the keys.
+    pub fn reopen_copy(
+        &mut self,
+        folder: &Path,
+        password: &Secret,
+    ) -> Result<KeyCopy, SplitterError> {
+        let order = Order::ReopenCopy { folder: folder.to_owned(), password: password.clone() };
+        match self.ask(&order, &mut |_, _| true)? {
+            Report::Reopened(copy) => Ok(copy),
+            _ => Err(SignerError::Ended.into()),
+        }
+    }
+
+    /// Has the child split the keys and write the new file `output`. Returns the file's content.
     pub fn split(
         mut self,
         registration: &Registration,
+        permit: &SplitPermit,
+        output: &Path,
         progress: Progress<'_>,
     ) -> Result<KeysharesFile, SplitterError> {
+        if let SplitPermit::Stopped(removed, _) = permit
+            && !removed.covers(&self.validators)
+        {
+            return Err(SplitterError::NotRemoved);
+        }
+
         let Registration { operators, owner, first_nonce } = registration;
-        let operators =
-            operators.iter().map(|(id, key)| format!("{id}={}", key.as_str())).collect();
-        send(
-            &mut self.orders,
-            &SplitOrder { operators, owner: owner.to_string(), first_nonce: *first_nonce },
-        )?;
-        self.outcome(progress)?;
-        read_keyshares(&self.output).map_err(shares)
+        let order = SplitOrder {
+            operators: operators.iter().map(|(id, key)| format!("{id}={}", key.as_str())).collect(),
+            owner: owner.to_string(),
+            first_nonce: *first_nonce,
+            output: output.to_owned(),
+        };
+        self.ask(&Order::Split(order), progress)?;
+        read_keyshares(output).map_err(output_error)
     }
 
-    /// Forwards the child's progress reports to `progress`, and returns the message that ends the
-    /// step.
-    fn outcome(&mut self, progress: Progress<'_>) -> Result<Report, SplitterError> {
+    /// Sends an order, forwards the child's progress reports, and returns its last message.
+    fn ask(&mut self, order: &Order, progress: Progress<'_>) -> Result<Report, SplitterError> {
+        let json = Zeroizing::new(serde_json::to_vec(order).map_err(SignerError::from)?);
+        send_json(&mut self.orders, &json)?;
+
         loop {
             match serde_json::from_slice(&receive(&mut self.reports)?).map_err(SignerError::from)? {
                 Report::Progress(done, total) if progress(done, total) => {}
                 Report::Progress(..) => return Err(SplitterError::Interrupted),
-                Report::Failed(error) => return Err(self.with_explanation(error)),
+                Report::Failed(error) => return Err(error),
                 last => return Ok(last),
             }
         }
     }
-
-    /// Reads the explanation that follows [`Report::Failed`]. A child from an earlier version exits
-    /// without sending it.
-    fn with_explanation(&mut self, error: SplitterError) -> SplitterError {
-        let sent =
-            receive(&mut self.reports).ok().and_then(|json| serde_json::from_slice(&json).ok());
-        match (error, sent) {
-            (SplitterError::Missing(_), Some(explanation)) => SplitterError::Missing(explanation),
-            (SplitterError::Keystores(_), Some(explanation)) => {
-                SplitterError::Keystores(explanation)
-            }
-            (SplitterError::Shares(_), Some(explanation)) => SplitterError::Shares(explanation),
-            (error, _) => error,
-        }
-    }
 }
 
-fn shares(error: impl Explain) -> SplitterError {
-    SplitterError::Shares(error.explain())
+fn output_error(error: impl Explain) -> SplitterError {
+    SplitterError::Output(error.explain())
 }
 
 /// The entry point of the child process. Its parent is at the other end of standard input and
 /// output.
 ///
-/// Fails if the outcome can't be sent, unless the parent has simply closed the pipe.
-pub fn run_splitter(keystores: &Path, output: &Path) -> Result<(), SignerError> {
+/// Fails if a report can't be sent, unless the parent has simply closed the pipe.
+pub fn run_splitter(keystores: &Path) -> Result<(), SignerError> {
     give_up_network();
-    serve(keystores, output, std::io::stdin(), std::io::stdout())
+    let ended = serve_on_thread(keystores, std::io::stdin(), std::io::stdout())?;
+    match ended.recv_timeout(SPLITTER_LIFETIME) {
+        // The parent has closed the pipe, or finds it closed when it sends its next order.
+        Ok(Err(SignerError::Ended)) | Err(_) => Ok(()),
+        Ok(outcome) => outcome,
+    }
 }
 
+fn serve_on_thread(
+    keystores: &Path,
+    orders: impl Read + Send + 'static,
+    reports: impl Write + Send + 'static,
+) -> Result<mpsc::Receiver<Result<(), SignerError>>, SignerError> {
+    let keystores = keystores.to_owned();
+    let (outcome, ended) = mpsc::sync_channel(1);
+    std::thread::Builder::new().spawn(move || {
+        let _unheard = outcome.send(serve(&keystores, orders, reports));
+    })?;
+    Ok(ended)
+}
+
+/// The child's side. It ends when the keystores don't open, and after a split.
 fn serve(
     keystores: &Path,
-    output: &Path,
-    orders: impl Read,
+    mut orders: impl Read,
     mut reports: impl Write + Send,
 ) -> Result<(), SignerError> {
-    let sent = match split(keystores, output, orders, &mut reports) {
-        Ok(()) => send(&mut reports, &Report::Written),
-        Err(error) => report_failure(&mut reports, error),
+    let Order::Open { chosen, password } = next_order(&mut orders)? else {
+        return Err(SignerError::Ended);
     };
-    match sent {
-        // The parent has closed the pipe, and knows why it did.
-        Err(SignerError::Ended) => Ok(()),
-        sent => sent,
+    let mut progress = |done, total| send(&mut reports, &Report::Progress(done, total)).is_ok();
+    let opened = match read_chosen_keys(password.as_ref(), keystores, &chosen, &mut progress) {
+        Ok(opened) => opened,
+        Err(error) => return send(&mut reports, &Report::Failed(keystore_error(&error))),
+    };
+    drop(password);
+
+    let validators = opened.validators();
+    let facts = OpenedKeystores {
+        validators: validators.clone(),
+        left_out: opened.left_out.clone(),
+        warnings: opened.warnings.clone(),
+    };
+    send(&mut reports, &Report::Opened(facts))?;
+
+    loop {
+        let outcome = match next_order(&mut orders)? {
+            Order::Open { .. } => return Err(SignerError::Ended),
+            Order::WriteCopy { folder, password } => {
+                KeyCopy::write(&opened.keys, &password, &folder).map(|()| Report::Written)
+            }
+            Order::ReopenCopy { folder, password } => {
+                KeyCopy::reopen(&folder, &password, &validators).map(Report::Reopened)
+            }
+            Order::Split(order) => {
+                let report = split(&opened, &order, &mut reports).unwrap_or_else(Report::Failed);
+                return send(&mut reports, &report);
+            }
+        };
+        send(&mut reports, &outcome.unwrap_or_else(|error| Report::Failed(output_error(error))))?;
     }
 }
 
-fn report_failure(reports: &mut impl Write, error: SplitterError) -> Result<(), SignerError> {
-    let explanation = error.explain();
-    send(reports, &Report::Failed(error))?;
-    send(reports, &explanation)
+fn next_order(orders: &mut impl Read) -> Result<Order, SignerError> {
+    let json = Zeroizing::new(receive(orders)?);
+    // The parser's error could quote a password.
+    serde_json::from_slice(&json).map_err(|_| SignerError::Ended)
 }
 
-/// The child's side of both steps.
-fn split(
-    keystores: &Path,
-    output: &Path,
-    mut orders: impl Read,
-    reports: &mut (impl Write + Send),
-) -> Result<(), SplitterError> {
-    // The list of chosen validators, a JSON array, is optional. The password always follows.
-    let mut message = Zeroizing::new(receive(&mut orders)?);
-    let mut chosen = Vec::<ValidatorPubkey>::new();
-    if message.starts_with(b"[") {
-        chosen = serde_json::from_slice(&message).map_err(SignerError::from)?;
-        message = Zeroizing::new(receive(&mut orders)?);
-    }
-
-    let password: Option<Secret> =
-        serde_json::from_slice(&message).map_err(|_| SignerError::Ended)?;
-    let mut progress = |done, total| send(reports, &Report::Progress(done, total)).is_ok();
-    let opened = read_chosen_keys(password.as_ref(), keystores, &chosen, &mut progress);
-    let opened = opened.map_err(|error| match error {
+fn keystore_error(error: &KeysError) -> SplitterError {
+    match error {
         KeysError::NoPassword { .. } | KeysError::None { .. } => {
             SplitterError::Missing(error.explain())
         }
         _ => SplitterError::Keystores(error.explain()),
-    })?;
+    }
+}
 
-    let facts = OpenedKeystores {
-        validators: opened.validators(),
-        left_out: opened.left_out,
-        warnings: opened.warnings,
-    };
-    send(reports, &Report::Opened(facts))?;
-
-    // Wait while the parent checks the chain.
-    let order: SplitOrder =
-        serde_json::from_slice(&receive(&mut orders)?).map_err(SignerError::from)?;
-    let operators = order.operators.iter().map(|operator| parse_operator(operator).map_err(shares));
+fn split(
+    opened: &ExistingKeys,
+    order: &SplitOrder,
+    reports: &mut (impl Write + Send),
+) -> Result<Report, SplitterError> {
+    let operators =
+        order.operators.iter().map(|operator| parse_operator(operator).map_err(output_error));
     let registration = Registration {
-        operators: Operators::new(operators.collect::<Result<_, _>>()?).map_err(shares)?,
-        owner: order.owner.parse().map_err(shares)?,
+        operators: Operators::new(operators.collect::<Result<_, _>>()?).map_err(output_error)?,
+        owner: order.owner.parse().map_err(output_error)?,
         first_nonce: order.first_nonce,
     };
 
     let mut progress = |done, total| send(reports, &Report::Progress(done, total)).is_ok();
-    split_for_ssv(&opened.keys, &registration, output, &mut progress).map(drop).map_err(shares)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn received(reports: Vec<u8>) -> Explanation {
-        let mut parent = KeySplitter {
-            orders: Box::new(std::io::sink()),
-            reports: Box::new(std::io::Cursor::new(reports)),
-            output: PathBuf::new(),
-            _process: None,
-        };
-        parent.outcome(&mut |_, _| true).err().unwrap().explain()
-    }
-
-    #[test]
-    fn failure_arrives_in_two_parts_and_as_one_text_between_versions() {
-        let explanation = Explanation::new("Dr. Maya is empty", "Choose another folder");
-        let mut current = Vec::new();
-        report_failure(&mut current, SplitterError::Keystores(explanation.clone())).unwrap();
-        let mut earlier = Vec::new();
-        send_json(
-            &mut earlier,
-            br#"{"Failed":{"Keystores":"Dr. Maya is empty. Choose another folder"}}"#,
-        )
-        .unwrap();
-
-        assert!(current.starts_with(&earlier));
-        assert_eq!(received(current), explanation);
-        assert_eq!(received(earlier), Explanation::without_remedy(&explanation));
-    }
+    split_for_ssv(&opened.keys, &registration, &order.output, &mut progress)
+        .map_err(output_error)?;
+    Ok(Report::Written)
 }

@@ -6,26 +6,32 @@
 
 mod changes;
 mod failure;
+mod handover;
 mod key_shares;
 mod operators;
 mod registrations;
 mod worker;
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 
+use failure::Failure;
+use handover::OpenKeysSlot;
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::split::{OldClientReply, OldClientRequest};
 use hearth_api::ssv::{
-    SsvChecked, SsvMade, SsvOperators, SsvProgress, SsvReply, SsvStartRequest, SsvStep, SsvTask,
-    SsvTaskKind, SsvWatched,
+    SsvChecked, SsvKeystoresRequest, SsvMade, SsvOperators, SsvProgress, SsvReply, SsvStartRequest,
+    SsvStep, SsvTask, SsvTaskKind, SsvWatched,
 };
 use hearth_api::ssv_changes::SsvPrepared;
 use hearth_api::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
 use hearth_home::Installation;
 use hearth_runtime::run_blocking;
 use hearth_settings::{Settings, SettingsHandle};
+use hearth_setup::forming::OldClients;
 use hearth_ssv_dkg_client::Carriers;
 use hearth_text::text;
 use hearth_types::{Network, SsvNetwork};
@@ -49,6 +55,9 @@ struct Resources {
     installation: Arc<Installation>,
     /// The binary to run as the key splitter process. If `None`, keys are split on a thread.
     program: Option<PathBuf>,
+    /// The keystores that are open for a split.
+    keys: OpenKeysSlot,
+    old_clients: OldClients,
 }
 
 #[derive(Default)]
@@ -58,8 +67,17 @@ struct State {
     stop: Arc<AtomicBool>,
 }
 
+/// The task that is marked as running in the [`State`].
+struct RunningTask {
+    kind: SsvTaskKind,
+    state: Arc<Mutex<State>>,
+    stop: Arc<AtomicBool>,
+}
+
 /// Result of a task.
 enum Done {
+    /// The open keystores, or their plan, have changed.
+    Keys,
     /// The directory is saved.
     Directory,
     Operators(SsvOperators),
@@ -77,14 +95,43 @@ impl SsvTasks {
         settings: SettingsHandle,
         installation: Arc<Installation>,
         program: Option<PathBuf>,
+        old_clients: OldClients,
     ) -> Self {
-        let resources = Resources { home: home.to_owned(), settings, installation, program };
+        let home = home.to_owned();
+        let keys = OpenKeysSlot::default();
+        let resources = Resources { home, settings, installation, program, keys, old_clients };
         Self { resources, state: Arc::default() }
     }
 
     /// Current task and latest results.
     pub fn show(&self) -> SsvReply {
-        lock(&self.state).reply.clone()
+        let mut reply = lock(&self.state).reply.clone();
+        reply.opened = self.resources.keys.get().map(|keys| keys.describe());
+        reply
+    }
+
+    /// Wipes the keys that are open for a split.
+    pub fn close_keystores(&self) {
+        self.resources.keys.close();
+    }
+
+    /// Carries out a step of removing keys from their old validator client. `for_cluster` does
+    /// that for a cluster, and gets whatever doesn't depend on keystores that are open here.
+    pub async fn old_client<Reply: Future<Output = Result<OldClientReply, UiError>>>(
+        &self,
+        request: OldClientRequest,
+        for_cluster: impl FnOnce(OldClientRequest) -> Reply,
+    ) -> Result<OldClientReply, UiError> {
+        let keys = self.resources.keys.get().filter(|keys| keys.are_of(&request.validators));
+        let Some(keys) = keys else { return for_cluster(request).await };
+
+        let OldClientRequest { validators, action } = request;
+        let old_clients = self.resources.old_clients.clone();
+        let begin = move || keys.begin_step(action, &old_clients).map_err(|failure| failure.error);
+        let (action, path) = run_blocking(begin).await?;
+
+        let reply = for_cluster(OldClientRequest { validators, action }).await?;
+        Ok(OldClientReply { path, ..reply })
     }
 
     /// Searches the saved operator directory. This works even while a task is running.
@@ -111,21 +158,45 @@ impl SsvTasks {
 
     /// Asks the current task to stop, without waiting for it.
     pub fn stop(&self) -> SsvReply {
-        let state = lock(&self.state);
-        state.stop.store(true, Ordering::Relaxed);
-        state.reply.clone()
+        lock(&self.state).stop.store(true, Ordering::Relaxed);
+        self.show()
     }
 
     /// Starts a task, unless another one runs.
     pub fn start(&self, request: SsvStartRequest) -> Result<SsvReply, UiError> {
         let (worker, task) = self.prepare(request)?;
-        if let Err(error) =
-            thread::Builder::new().name("ssv-task".into()).spawn(move || worker.run(task))
-        {
+        self.spawn(move || worker.run(task))?;
+        Ok(self.show())
+    }
+
+    /// Starts the task that opens keystores for a split, unless another task runs.
+    pub async fn open_keystores(&self, request: SsvKeystoresRequest) -> Result<SsvReply, UiError> {
+        let is_upload = !request.files.is_empty();
+        let task = self.begin(SsvTaskKind::Make, |reply| reply.made = None)?;
+        let resources = self.resources.clone();
+        let ended = self.spawn(move || {
+            task.run(|| resources.open_keystores(&request, &task).map(|()| Done::Keys));
+        })?;
+
+        // A server deletes the files that the app has sent as soon as this returns.
+        if is_upload {
+            let _ended = ended.await;
+        }
+        Ok(self.show())
+    }
+
+    /// Runs the task that is marked as running on a thread. The receiver learns of its end.
+    fn spawn(&self, run: impl FnOnce() + Send + 'static) -> Result<oneshot::Receiver<()>, UiError> {
+        let (done, ended) = oneshot::channel();
+        let started = thread::Builder::new().name("ssv-task".into()).spawn(move || {
+            run();
+            let _ = done.send(());
+        });
+        if let Err(error) = started {
             lock(&self.state).reply.running = None;
             return Err(UiError::because(ErrorCode::Internal, error));
         }
-        Ok(self.show())
+        Ok(ended)
     }
 
     /// Runs one task, and returns its result. `carriers` deliver ceremony requests to operators
@@ -137,12 +208,7 @@ impl SsvTasks {
     ) -> Result<SsvReply, UiError> {
         let (mut worker, task) = self.prepare(request)?;
         worker.carriers = carriers;
-        let (done, ended) = oneshot::channel();
-        let started = thread::Builder::new().name("ssv-task".into()).spawn(move || {
-            worker.run(task);
-            let _ = done.send(());
-        });
-        started.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
+        let ended = self.spawn(move || worker.run(task))?;
         ended.await.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
 
         let reply = self.show();
@@ -152,12 +218,21 @@ impl SsvTasks {
         }
     }
 
-    /// Marks a task as running, or fails if another one is. The caller must then have the worker
-    /// run it.
+    /// Marks a task as running, and returns the worker that the caller must have run it.
     fn prepare(&self, request: SsvStartRequest) -> Result<(Worker, SsvTask), UiError> {
         let SsvStartRequest { network, task } = request;
         let (chain, network) = self.network(&network)?;
+        let running = self.begin(kind_of(&task), |reply| clear_result(reply, &task))?;
+        Ok((Worker::new(self.resources.clone(), chain.fork_version, network, running), task))
+    }
 
+    /// Marks a task as running, or fails if another one is. `clear` removes the earlier result that
+    /// it replaces.
+    fn begin(
+        &self,
+        kind: SsvTaskKind,
+        clear: impl FnOnce(&mut SsvReply),
+    ) -> Result<RunningTask, UiError> {
         let mut state = lock(&self.state);
         if state.reply.running.is_some() {
             let message = text!("ssv.busy.message");
@@ -165,17 +240,13 @@ impl SsvTasks {
             return Err(UiError { message, remedy, ..UiError::new(ErrorCode::Busy, None) });
         }
 
-        let stop = state.begin(&task);
-        Ok((
-            Worker::new(
-                self.resources.clone(),
-                chain.fork_version,
-                network,
-                Arc::clone(&self.state),
-                stop,
-            ),
-            task,
-        ))
+        clear(&mut state.reply);
+        state.reply.failed = None;
+        state.reply.prepared = None;
+        state.reply.running =
+            Some(SsvProgress { task: kind, step: SsvStep::Chain, done: 0, total: 0 });
+        state.stop = Arc::default();
+        Ok(RunningTask { kind, state: Arc::clone(&self.state), stop: Arc::clone(&state.stop) })
     }
 }
 
@@ -186,37 +257,66 @@ impl Drop for SsvTasks {
     }
 }
 
-impl State {
-    /// Marks `task` as running, and clears the earlier results that it replaces. Returns the flag
-    /// that stops it.
-    fn begin(&mut self, task: &SsvTask) -> Arc<AtomicBool> {
-        let reply = &mut self.reply;
-        match task {
-            SsvTask::Operators { .. } | SsvTask::Suggest { .. } => reply.operators = None,
-            SsvTask::LoadDirectory => {}
-            SsvTask::Create { .. } | SsvTask::Split { .. } => reply.made = None,
-            SsvTask::Check { .. } => reply.checked = None,
-            // Keep showing the previous result while the same subject is refreshed.
-            SsvTask::Watch { subject } => {
-                reply.watched =
-                    reply.watched.take().filter(|watched| watched.subject == subject.trim());
-            }
-            SsvTask::Prepare { .. } => {}
-        }
+impl RunningTask {
+    /// Does the task's work, and stores its result. If the task fails after it was asked to stop, no
+    /// failure is stored.
+    fn run(&self, work: impl FnOnce() -> Result<Done, Failure>) {
+        let outcome = catch_unwind(AssertUnwindSafe(work));
+        let outcome =
+            outcome.unwrap_or_else(|_| Err(UiError::new(ErrorCode::Internal, None).into()));
 
-        reply.failed = None;
-        reply.prepared = None;
-        reply.running =
-            Some(SsvProgress { task: kind_of(task), step: SsvStep::Chain, done: 0, total: 0 });
-        self.stop = Arc::default();
-        Arc::clone(&self.stop)
+        let mut state = lock(&self.state);
+        state.reply.running = None;
+        match outcome {
+            Ok(done) => state.finish(done),
+            Err(_) if self.stop.load(Ordering::Relaxed) => {}
+            Err(failure) => {
+                tracing::info!(reason = failure.error.message, "task for SSV Network failed");
+                state.reply.failed = Some(failure.of_task(self.kind));
+            }
+        }
     }
 
+    /// Shows `step` as the current step right away, and returns a callback for its progress. The
+    /// callback returns whether to continue.
+    fn progress(&self, step: SsvStep) -> impl FnMut(u64, u64) -> bool + Send + use<> {
+        let state = Arc::clone(&self.state);
+        let stop = Arc::clone(&self.stop);
+        let report = move |done: u64, total: u64| {
+            if let Some(running) = &mut lock(&state).reply.running {
+                running.step = step;
+                running.done = done;
+                running.total = total;
+            }
+            !stop.load(Ordering::Relaxed)
+        };
+        let _begun = report(0, 0);
+        report
+    }
+}
+
+/// Clears the earlier result that `task` replaces.
+fn clear_result(reply: &mut SsvReply, task: &SsvTask) {
+    match task {
+        SsvTask::Operators { .. } | SsvTask::Suggest { .. } => reply.operators = None,
+        SsvTask::Create { .. } | SsvTask::Split { .. } => reply.made = None,
+        SsvTask::Check { .. } => reply.checked = None,
+        // Keep showing the previous result while the same subject is refreshed.
+        SsvTask::Watch { subject } => {
+            reply.watched =
+                reply.watched.take().filter(|watched| watched.subject == subject.trim());
+        }
+        SsvTask::LoadDirectory | SsvTask::PlanSplit { .. } | SsvTask::Prepare { .. } => {}
+    }
+}
+
+impl State {
     fn finish(&mut self, done: Done) {
         let reply = &mut self.reply;
         match done {
             // The names and the verdict in the operator review came from the earlier directory.
             Done::Directory => reply.operators = None,
+            Done::Keys => {}
             Done::Operators(operators) => reply.operators = Some(operators),
             Done::Made(made) => reply.made = Some(made),
             Done::Checked(checked) => reply.checked = Some(checked),
@@ -242,27 +342,24 @@ const fn kind_of(task: &SsvTask) -> SsvTaskKind {
         SsvTask::Operators { .. } | SsvTask::LoadDirectory | SsvTask::Suggest { .. } => {
             SsvTaskKind::Operators
         }
-        SsvTask::Create { .. } | SsvTask::Split { .. } => SsvTaskKind::Make,
+        SsvTask::Create { .. } | SsvTask::PlanSplit { .. } | SsvTask::Split { .. } => {
+            SsvTaskKind::Make
+        }
         SsvTask::Check { .. } => SsvTaskKind::Check,
         SsvTask::Watch { .. } | SsvTask::Prepare { .. } => SsvTaskKind::Watch,
     }
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+fn lock<T>(state: &Mutex<T>) -> MutexGuard<'_, T> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::secret::Secret;
-    use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvFailure, SsvKeys, SsvServer, SsvTerms};
+    use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvFailure, SsvServer, SsvTerms};
     use hearth_api::ssv_changes::SsvChange;
-    use hearth_crypto::SecretKey;
-    use hearth_signer::keystore::{Cost, Password, encrypt};
-    use hearth_types::OwnerNonce;
 
     use super::*;
-    use crate::commands::{Operators, Registration, parse_operator, split_for_ssv};
     use crate::directory::DirectoryFile;
     use crate::directory::tests::{account, directory_of, listed_operator};
     use crate::ssv_world::beacon::Rewards;
@@ -272,8 +369,13 @@ mod tests {
 
     /// Tasks of a node without an execution client and without beacon nodes.
     fn tasks(home: &Path) -> SsvTasks {
+        tasks_with(Settings::default(), home)
+    }
+
+    pub(super) fn tasks_with(settings: Settings, home: &Path) -> SsvTasks {
         let installation = Arc::new(Installation::at(home.join("state")));
-        SsvTasks::new(home, SettingsHandle::new(home, Settings::default()), installation, None)
+        let settings = SettingsHandle::new(home, settings);
+        SsvTasks::new(home, settings, installation, None, OldClients::new(home))
     }
 
     fn request(task: SsvTask) -> SsvStartRequest {
@@ -281,20 +383,10 @@ mod tests {
     }
 
     /// Performs a task in this thread.
-    fn perform(tasks: &SsvTasks, task: SsvTask) -> SsvReply {
+    pub(super) fn perform(tasks: &SsvTasks, task: SsvTask) -> SsvReply {
         let (worker, task) = tasks.prepare(request(task)).unwrap();
         worker.run(task);
         tasks.show()
-    }
-
-    /// Operators 1 to 4 with their public keys, as the owner types them.
-    fn operators() -> Vec<String> {
-        let path =
-            concat!(env!("CARGO_MANIFEST_DIR"), "/../../ssv/ssv/tests/vectors/operators.json");
-        let vectors: serde_json::Value =
-            serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
-        let key = |at: usize| vectors["operators"][at]["public"].as_str().unwrap().to_owned();
-        (0..4).map(|at| format!("{}={}", at + 1, key(at))).collect()
     }
 
     #[test]
@@ -318,42 +410,6 @@ mod tests {
         assert_eq!(tasks.show(), SsvReply::default());
     }
 
-    #[test]
-    fn keys_are_not_split_while_another_program_may_sign() {
-        let home = tempfile::tempdir().unwrap();
-        let keystores = home.path().join("keys");
-        let file = home.path().join("keyshares.json");
-        std::fs::create_dir(&keystores).unwrap();
-        let key = SecretKey::generate(&mut rand::rng());
-        let json =
-            encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
-        std::fs::write(keystores.join("keystore-0.json"), json).unwrap();
-        let path = |path: &Path| path.display().to_string();
-        let split = |confirmed, nonce| SsvTask::Split {
-            registration: SsvTerms { operators: operators(), owner: OWNER.into(), nonce },
-            keys: SsvKeys {
-                keystores: path(&keystores),
-                password: Secret::from("horse"),
-                file: path(&file),
-                confirmed,
-                ..SsvKeys::default()
-            },
-        };
-        let tasks = tasks(home.path());
-        for (task, reason) in [
-            (split(false, Some(0)), "has been stopped permanently"),
-            (split(true, None), "how many validators"),
-            (split(true, Some(0)), "no beacon node is responding"),
-        ] {
-            let UiError { message, remedy, .. } = perform(&tasks, task).failed.unwrap().error;
-            assert!(
-                format!("{message} {remedy}").to_lowercase().contains(reason),
-                "{message} {remedy}"
-            );
-            assert!(!file.exists());
-        }
-    }
-
     /// Tasks of a node with an execution client.
     fn tasks_on(
         contract: &Arc<Mutex<Contract>>,
@@ -361,9 +417,7 @@ mod tests {
         home: &Path,
     ) -> SsvTasks {
         let execution_client = Some(ssv_world::serve(contract));
-        let settings = Settings { execution_client, beacon_nodes, ..Settings::default() };
-        let installation = Arc::new(Installation::at(home.join("state")));
-        SsvTasks::new(home, SettingsHandle::new(home, settings), installation, None)
+        tasks_with(Settings { execution_client, beacon_nodes, ..Settings::default() }, home)
     }
 
     #[test]
@@ -376,9 +430,11 @@ mod tests {
         let check = |stake_eth| SsvTask::Check {
             file: file.clone(),
             coverage: SsvCoverage { days: 180, stake_eth },
+            fee_recipient: Some(OWNER.into()),
         };
+        let no_deposit = vec![ssv_world::beacon::serve(&[], &[])];
         let failed =
-            perform(&tasks_on(&contract, Vec::new(), home.path()), check(None)).failed.unwrap();
+            perform(&tasks_on(&contract, no_deposit, home.path()), check(None)).failed.unwrap();
         assert_eq!(failed.error.remedy, "Enter the stake for each validator.");
 
         let tasks = tasks_on(
@@ -448,24 +504,10 @@ mod tests {
             assert!(error.message.contains(cause), "{error:?}");
             assert!(retry_ms.is_some_and(|retry_ms| retry_ms > before), "{retry_ms:?}");
             assert_eq!((checked, prepared), (None, None));
-            error.remedy
         };
         let file = home.path().join("keyshares.json").display().to_string();
-        let check = SsvTask::Check { file, coverage: SsvCoverage { days: 180, stake_eth: None } };
-
-        let settings = Settings { beacon_nodes: beacon_nodes.clone(), ..Settings::default() };
-        let installation = Arc::new(Installation::at(home.path().join("state")));
-        let no_client = SsvTasks::new(
-            home.path(),
-            SettingsHandle::new(home.path(), settings),
-            installation,
-            None,
-        );
-        assert!(
-            assert_refused(&no_client, check.clone(), "signed recently")
-                .contains("already registered")
-        );
-
+        let coverage = SsvCoverage { days: 180, stake_eth: None };
+        let check = SsvTask::Check { file, coverage, fee_recipient: Some(OWNER.into()) };
         let tasks = tasks_on(&contract, beacon_nodes, home.path());
         assert_refused(&tasks, check, "signed recently");
 
@@ -484,21 +526,10 @@ mod tests {
     #[test]
     fn no_key_shares_are_made_for_a_nonce_that_the_chain_contradicts() {
         let home = tempfile::tempdir().unwrap();
-        let key = SecretKey::generate(&mut rand::rng());
-        let json =
-            encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
-        std::fs::write(home.path().join("keystore-0.json"), json).unwrap();
         let tasks = tasks_on(&Arc::new(Mutex::new(Contract::new())), Vec::new(), home.path());
         let folder = home.path().display().to_string();
         let operators = IDS.map(|id| id.to_string()).to_vec();
         let registration = SsvTerms { operators, owner: OWNER.into(), nonce: Some(5) };
-        let keys = SsvKeys {
-            keystores: folder.clone(),
-            password: Secret::from("horse"),
-            file: format!("{folder}/keyshares.json"),
-            confirmed: true,
-            ..SsvKeys::default()
-        };
         let withdrawal_address = OWNER.into();
         let ceremony = SsvCeremony {
             validators: 1,
@@ -507,12 +538,8 @@ mod tests {
             folder,
             ..SsvCeremony::default()
         };
-        for task in [
-            SsvTask::Split { registration: registration.clone(), keys },
-            SsvTask::Create { registration, ceremony },
-        ] {
-            assert_eq!(perform(&tasks, task).failed.unwrap().error.remedy, "Use the nonce 0.");
-        }
+        let failed = perform(&tasks, SsvTask::Create { registration, ceremony }).failed.unwrap();
+        assert_eq!(failed.error.remedy, "Use the nonce 0.");
     }
 
     #[test]
@@ -564,27 +591,45 @@ mod tests {
         assert!(printer.accept().is_err(), "no connection has arrived");
     }
 
+    // Shows: ssv-unknown-refuses
     #[test]
-    fn file_is_checked_as_far_as_possible_without_an_execution_client() {
+    fn registration_needs_a_client_with_all_logs_and_a_removal_any_that_works() {
         let home = tempfile::tempdir().unwrap();
-        let file = home.path().join("keyshares.json");
-        let operators =
-            operators().iter().map(|operator| parse_operator(operator).unwrap()).collect();
-        let registration = Registration {
-            operators: Operators::new(operators).unwrap(),
-            owner: OWNER.parse().unwrap(),
-            first_nonce: OwnerNonce::after(3),
+        let shares =
+            ssv_world::split(home.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let mut pruned = Contract::new();
+        pruned.pruned_before = u64::MAX;
+        let mut failing = Contract::new();
+        failing.failing = Some(("*", serde_json::json!({ "code": -32_603, "message": "down" })));
+        let whole = ssv_world::serve(&contract);
+        let [pruned, failing] =
+            [pruned, failing].map(|contract| ssv_world::serve(&Arc::new(Mutex::new(contract))));
+
+        let perform_with =
+            |execution_client: Option<&String>, log_client: Option<&String>, task| {
+                let settings = Settings {
+                    execution_client: execution_client.cloned(),
+                    log_client: log_client.cloned(),
+                    beacon_nodes: vec![ssv_world::beacon::serve(&[], &[])],
+                    ..Settings::default()
+                };
+                let failed = perform(&tasks_with(settings, home.path()), task).failed;
+                failed.map(|SsvFailure { error, .. }| format!("{} {}", error.message, error.remedy))
+            };
+        let check = || SsvTask::Check {
+            file: home.path().join("keyshares.json").display().to_string(),
+            coverage: SsvCoverage { days: 180, stake_eth: Some(32) },
+            fee_recipient: None,
         };
-        let keys = [SecretKey::generate(&mut rand::rng())];
-        split_for_ssv(&keys, &registration, &file, &mut |_, _| true).unwrap();
-        let coverage = SsvCoverage { days: 180, stake_eth: None };
-        let check = SsvTask::Check { file: file.display().to_string(), coverage };
-        let SsvChecked { shares, chain, warning, .. } =
-            perform(&tasks(home.path()), check).checked.unwrap();
-        assert!(
-            warning.unwrap().starts_with("Hearth hasn't checked whether another client is signing")
-        );
-        assert_eq!((shares.owner.as_str(), shares.needed, chain), (OWNER, 3, None));
-        assert_eq!((shares.operators, shares.validators[0].nonce), (vec![1, 2, 3, 4], 3));
+        assert!(perform_with(None, None, check()).unwrap().contains("No execution client"));
+        assert!(perform_with(Some(&pruned), None, check()).unwrap().contains("log-client"));
+        assert_eq!(perform_with(Some(&pruned), Some(&whole), check()), None);
+
+        contract.lock().unwrap().add_active(&shares);
+        let subject = OWNER.into();
+        let change = SsvChange::Remove;
+        let remove = SsvTask::Prepare { subject, operators: Vec::new(), change, preview: true };
+        assert_eq!(perform_with(Some(&whole), Some(&failing), remove), None);
     }
 }

@@ -15,23 +15,27 @@ mod operators;
 mod register;
 mod registration;
 
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
+use hearth_cluster::removal_warning;
 use hearth_ssv_node::OperatorKeyFile;
-use hearth_ssv_owner::KeySplitter;
 use hearth_ssv_owner::commands::{
     KeysharesFile, OperatorPrivateKey, Operators, Registration, TypedOperators, check_output,
-    check_own_shares, parse_operators, read_keyshares,
+    check_own_clusters, check_own_shares, parse_operators, read_keyshares,
 };
-use hearth_types::typed::Prefixed;
-use hearth_types::{OwnerAddress, OwnerNonce};
+use hearth_ssv_owner::{KeySplitter, OpenedKeystores, SplitPermit, SplitterError};
+use hearth_types::typed::{Prefixed, checksum_address};
+use hearth_types::{OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey};
 
-use self::chain::{BeaconArguments, ChainArguments};
-use self::handover::HandoverArguments;
+use self::chain::ChainArguments;
+use self::handover::{HandedOver, HandoverArguments, Split};
 pub(super) use self::manage::{OwnerOptions, exit};
+use self::register::OrderArguments;
 use crate::commands::cluster::moved_keys::Choice;
 use crate::commands::internal::signer::signer_program;
 use crate::given::path;
@@ -48,13 +52,13 @@ const SHOWN_VALIDATORS: usize = 20;
 pub(crate) enum Command {
     /// Split validator keys among SSV operators.
     ///
-    /// This writes keyshares.json, which you can use to register the validators in the SSV web app.
-    /// Each operator can only decrypt its own key share.
+    /// This writes keyshares.json, which you then register. Each operator can only decrypt its own
+    /// key share.
     ///
-    /// Signing with the same key in two places gets a validator slashed, so first permanently stop
-    /// every other client that signs for these validators. This command verifies that using your
-    /// beacon node and the old client's slashing protection file. The validators must have been
-    /// offline for about 25 minutes, and the chain must be finalizing.
+    /// Signing with the same key in two places gets a validator slashed. So this command first
+    /// takes the keys out of your old validator client, and waits about 25 minutes until the chain
+    /// shows that the validators have stopped. It needs a beacon node and an execution client, and
+    /// the chain must be finalizing.
     Split(Box<SplitArguments>),
     /// Create new validators in a key ceremony (DKG) with SSV operators.
     ///
@@ -76,11 +80,10 @@ pub(crate) enum Command {
     Operator(Box<operator::Arguments>),
     /// Check a keyshares file before you register it.
     ///
-    /// With an execution client, this also checks the operators, nonces and earlier registrations
-    /// on chain, and verifies that no other client is signing for the validators that aren't
-    /// registered yet.
+    /// This runs the same checks as hearth ssv register, so it needs a beacon node and an execution
+    /// client.
     ///
-    /// Operators can check their own key shares with --operator-key-file.
+    /// Operators can check their own key shares offline with --operator-key-file.
     Check(CheckArguments),
     /// Check a keyshares file, and prepare the transaction that registers its validators.
     ///
@@ -88,9 +91,8 @@ pub(crate) enum Command {
     /// the command again for each one.
     ///
     /// Signing with the same key in two places gets a validator slashed, so this command refuses
-    /// validators that belong to a cluster on this computer. If a beacon node is available, it also
-    /// requires that active validators have been offline for about 25 minutes, and that the chain
-    /// is finalizing.
+    /// validators that belong to a cluster on this computer. Your beacon node must show that
+    /// active validators have been offline for about 25 minutes, and that the chain is finalizing.
     Register(register::Arguments),
     /// Search for operators, check the ones you've picked, or get suggestions.
     Operators(operators::Arguments),
@@ -103,14 +105,15 @@ pub(crate) enum Command {
 /// Options of `hearth ssv split`.
 #[derive(Args)]
 pub(crate) struct SplitArguments {
-    /// Directory with the validators' keystores (keystore-*.json) and passwords (keystore-*.txt).
+    /// Directory with the validators' keystores (keystore-*.json).
     #[arg(long, value_name = "DIR", value_parser = path())]
     keys_dir: PathBuf,
+    /// Read the keystore password from a text file. Default: the password files in the directory
+    /// (keystore-*.txt), or a prompt
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    password_file: Option<PathBuf>,
     /// Comma-separated indexes or public keys of the validators to split. Default: all validators
     /// in the directory
-    ///
-    /// Indexes require --beacon-node. In a terminal, the command waits until you've removed these
-    /// keys from the old validator client.
     #[arg(long, value_name = "INDEXES")]
     split_validators: Vec<String>,
     /// Each operator's ID and public key. You need 4, 7, 10 or 13 operators.
@@ -135,7 +138,7 @@ pub(crate) struct SplitArguments {
     /// Default: read from the chain
     ///
     /// If the nonce is wrong, you still pay for the registration, but the operators ignore it.
-    #[arg(long, value_name = "NUMBER", required_unless_present = "execution_client_rpc_endpoint")]
+    #[arg(long, value_name = "NUMBER")]
     owner_nonce: Option<u64>,
     /// The file to create.
     #[arg(long, default_value = "keyshares.json", value_name = "FILE", value_parser = path())]
@@ -160,9 +163,7 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "FILE", requires = "operator_key_file", value_parser = path())]
     password_file: Option<PathBuf>,
     #[command(flatten)]
-    beacon: BeaconArguments,
-    #[command(flatten)]
-    chain: ChainArguments,
+    order: OrderArguments,
 }
 
 pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
@@ -184,57 +185,93 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
     let SplitArguments { keys_dir, output_file, handover, chain, .. } = arguments;
     warn_after_sudo(output_file);
     check_output(output_file)?;
-    let registration = registration(arguments)?;
-    let choice = Choice::read(&arguments.split_validators, |indexes| handover.look_up(indexes))?;
+    let network = handover.network(chain)?;
+    let registration = registration(arguments, network)?;
+    let choice =
+        Choice::read(&arguments.split_validators, |indexes| handover.look_up(indexes, network))?;
 
-    let (splitter, opened) = work("Opening the keystores", |progress| {
-        KeySplitter::open(
-            Some(&signer_program()),
-            keys_dir,
-            &choice.validators,
-            None,
-            output_file,
-            progress,
-        )
-    })??;
+    let (mut splitter, opened) = open_keystores(arguments, &choice.validators)?;
+    let validators = opened.validators.as_slice();
     output::warnings(
         &opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>(),
     );
     output::warnings(&opened.warnings);
-
-    chain.check_terms(&registration, &opened.validators)?;
-    if chain.is_given() {
+    if network.is_some() || chain.is_given() {
         operators::show(&chain.review(&registration.operators)?);
     }
 
-    // Before writing any key shares, check that the old validator client has stopped signing.
-    choice.removal_step(keys_dir, &opened.validators)?;
-    handover.check(&opened.validators, chain.url())?;
+    let (permit, fee_option, advice) = if let Some(network) = network {
+        let splitter = &mut splitter;
+        let split =
+            Split { splitter, keys_dir, validators, registration: &registration, chain, network };
+        let HandedOver { permit, fee_recipient, advice } = handover.hand_over(split)?;
+        (permit, format!(" --fee-recipient {}", checksum_address(&fee_recipient)), advice)
+    } else {
+        check_own_clusters(&handover.beacon().data_folder(), validators)?;
+        if chain.is_given() {
+            chain.check_terms(&registration, validators)?;
+        }
+        output::stderr_line(removal_warning(keys_dir, validators));
+        (SplitPermit::NeverRan, String::new(), None)
+    };
 
-    let file =
-        work("Encrypting the key shares", |progress| splitter.split(&registration, progress))??;
+    let file = work("Encrypting the key shares", |progress| {
+        splitter.split(&registration, &permit, output_file, progress)
+    })??;
 
     output::line(format!("Wrote {} with key shares for:\n", output_file.display()));
     output::line(describe(&file));
     output::line(format!(
-        "\nNext steps\n  1. Permanently remove these keys from your old validator client, or the validators \
-         can be slashed.\n  2. Check the file against the chain immediately before you register it:\n     \
-         hearth ssv check {file} --execution-client URL\n  \
-         3. Register the validators with hearth ssv register, or in the SSV web app. Use this account:\n     \
-         {owner}\n     If the account registers another validator first, this file becomes invalid, and \
-         you'll need a new one.\n\n\
+        "\nNext, register the validators:\n  hearth ssv register {file}{fee_option}\n\
+         If you use the SSV web app instead, run this immediately before:\n  \
+         hearth ssv check {file}{fee_option}\n\
+         If the owner registers another validator first, you'll need a new file.\n\n\
          The operators keep their key shares. Even if you switch operators later, a threshold of the old \
          ones can still sign.",
         file = output::argument(output_file),
-        owner = registration.owner,
     ));
-    handover.advise();
+    if let Some(advice) = advice {
+        output::line(format!("\n{advice}"));
+    }
     Ok(ExitCode::SUCCESS)
 }
 
+/// Has the splitter process open the `chosen` keystores. Only prompts for a password if their
+/// directory has none.
+fn open_keystores(
+    SplitArguments { keys_dir, password_file, .. }: &SplitArguments,
+    chosen: &[ValidatorPubkey],
+) -> anyhow::Result<(KeySplitter, OpenedKeystores)> {
+    let read_password = || secret(password_file.as_deref(), "Keystore password", "--password-file");
+    let open = |password: Option<Secret>| {
+        work("Opening the keystores", |progress| {
+            KeySplitter::open(
+                Some(&signer_program()),
+                keys_dir,
+                chosen,
+                password.as_ref(),
+                progress,
+            )
+        })
+    };
+
+    if password_file.is_some() {
+        return Ok(open(Some(read_password()?))??);
+    }
+    match open(None)? {
+        Err(SplitterError::Missing(_)) if std::io::stdin().is_terminal() => {
+            Ok(open(Some(read_password()?))??)
+        }
+        opened => Ok(opened?),
+    }
+}
+
 /// Collects the operators, the owner and the nonce from the options. Operators that were given only
-/// by ID, and a missing nonce, are looked up on chain.
-fn registration(arguments: &SplitArguments) -> anyhow::Result<Registration> {
+/// by ID, and a missing nonce, are looked up on chain. `network` is `None` for an offline split.
+fn registration(
+    arguments: &SplitArguments,
+    network: Option<SsvNetwork>,
+) -> anyhow::Result<Registration> {
     let SplitArguments {
         operators,
         operators_from,
@@ -244,18 +281,17 @@ fn registration(arguments: &SplitArguments) -> anyhow::Result<Registration> {
         chain,
         ..
     } = arguments;
-    let owner = match owner_address.on_network(handover.network.as_deref()) {
-        Err(_) if handover.network.is_none() => {
-            anyhow::bail!(
-                "the owner's address has a chain prefix. Add --network NETWORK so that it can be checked"
-            )
-        }
-        owner => owner?,
+    let owner = match (network, &handover.network) {
+        (Some(network), _) => owner_address.on_chain(network.chain_id)?,
+        (None, Some(name)) => owner_address.on_network(Some(name))?,
+        (None, None) => owner_address.on_network(None).ok().context(
+            "the owner's address has a chain prefix. Add --network NETWORK so that it can be checked",
+        )?,
     };
 
     let earlier = operators_from.as_deref().map(read_keyshares).transpose()?;
     let TypedOperators { complete: mut listed, numbers } =
-        parse_operators(operators, chain.is_given())?;
+        parse_operators(operators, network.is_some() || chain.is_given())?;
     let mut nonce = owner_nonce.map(OwnerNonce::after);
     if nonce.is_none() || !numbers.is_empty() {
         let (known, next) = chain.look_up(&numbers, &owner)?;
@@ -270,10 +306,9 @@ fn registration(arguments: &SplitArguments) -> anyhow::Result<Registration> {
     Ok(Registration { operators, owner, first_nonce: nonce.unwrap_or(OwnerNonce::after(0)) })
 }
 
-/// `hearth ssv check`: validates a keyshares file, also against the chain if an execution client is
-/// given.
+/// `hearth ssv check`: validates a keyshares file, and runs the checks of a registration.
 fn check(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
-    let CheckArguments { file, operator_key_file, password_file, beacon, chain } = arguments;
+    let CheckArguments { file, operator_key_file, password_file, order } = arguments;
     let shares = read_keyshares(file)?;
     let own = match operator_key_file {
         Some(path) => {
@@ -282,7 +317,7 @@ fn check(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
         None => None,
     };
 
-    output::line(format!("{} is valid. It contains key shares for:\n", file.display()));
+    output::line(format!("{} contains well-formed key shares for:\n", file.display()));
     output::line(describe(&shares));
     if let Some(operator) = own {
         output::line(format!(
@@ -298,16 +333,9 @@ fn check(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
         ]);
     }
 
-    if chain.is_given() {
-        output::line(format!("\n{}", chain.check(&shares, file, beacon)?));
-    } else {
-        output::line(
-            "\nWithout access to the chain, Hearth couldn't check whether these keys belong to the \
-             operators, whether the operators accept new validators, or whether the first nonce matches the \
-             number of validators that the owner has registered. It also couldn't check whether another \
-             client is signing for these validators, which can get them slashed.\n\
-             To run these checks, add --execution-client with your execution client's URL.",
-        );
+    // An operator doesn't register the file.
+    if own.is_none() || order.chain.is_given() {
+        output::line(format!("\n{}", order.check(&shares, file)?));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -38,6 +38,23 @@ pub struct SsvFollowRequest {
     pub account: String,
 }
 
+/// Starts a task that opens the keystores of existing validators, for a split among SSV operators.
+/// The keys stay in a child process of the node.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct SsvKeystoresRequest {
+    /// Folder with the keystores, and possibly their passwords.
+    pub folder: String,
+    /// Instead of a folder: keystores on the app's computer, which the app sends to a server.
+    pub files: Vec<String>,
+    /// Password to try besides those in the folder.
+    pub password: Option<Secret>,
+    /// Validators to split. Empty: all of the folder.
+    #[cfg_attr(test, ts(type = "Array<string>"))]
+    pub validators: Vec<ValidatorPubkey>,
+}
+
 /// Starts a task. Its result replaces the earlier one.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -80,11 +97,22 @@ pub enum SsvTask {
         /// The new validators.
         ceremony: SsvCeremony,
     },
-    /// Splits the keys of existing validators, after a check that they have stopped.
-    Split {
+    /// Runs the checks of a split that are possible while the old validator client still has the
+    /// opened keys.
+    PlanSplit {
         /// Operators and owner.
         registration: SsvTerms,
-        keys: SsvKeys,
+        /// The address that the owner has confirmed for the validators' fees.
+        fee_recipient: String,
+    },
+    /// Splits the opened keys as planned, once they've been removed from the old validator client
+    /// and the chain shows that the validators have stopped.
+    Split {
+        /// The old client's signing history (EIP-3076), on the node's computer. It's only needed if
+        /// that client still exists, and hasn't returned one.
+        history: Option<String>,
+        /// Path of the new file with the key shares.
+        file: String,
     },
     /// Checks a file of key shares immediately before its registration, and returns the values to
     /// compare.
@@ -93,6 +121,9 @@ pub enum SsvTask {
         file: String,
         /// Time and stake that the balance must cover.
         coverage: SsvCoverage,
+        /// The address that the owner has confirmed for the validators' fees. Validators without a
+        /// deposit need none.
+        fee_recipient: Option<String>,
     },
     /// Reads the state of registered validators.
     Watch {
@@ -176,32 +207,16 @@ pub struct SsvServer {
     pub account: Option<String>,
 }
 
-/// Keys of existing validators.
+/// Keystores that are open for a split.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(deny_unknown_fields, default)]
-pub struct SsvKeys {
-    /// Folder with the keystores, on the node's computer.
-    pub keystores: String,
-    /// Validators to split. Default: all of the folder.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
-    pub validators: Option<Vec<ValidatorPubkey>>,
-    /// The keystores' password. Empty: it is in text files next to them.
-    #[cfg_attr(test, ts(type = "string"))]
-    pub password: Secret,
-    /// The signing history (EIP-3076) from the client that ran the validators. Not needed if they
-    /// never signed.
-    pub history: Option<String>,
-    /// Whether SSV operators ran the validators until the owner removed them. Those operators keep
-    /// the signing history, so there's no file. Defaults to false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
-    pub ran_in_ssv_network: Option<bool>,
-    /// Path of the new file with the key shares.
-    pub file: String,
-    /// Whether the owner has permanently stopped every other client that signs for the validators.
-    pub confirmed: bool,
+pub struct SsvOpened {
+    #[cfg_attr(test, ts(type = "Array<string>"))]
+    pub validators: Vec<ValidatorPubkey>,
+    /// Warnings for the owner, such as keystores that were not used.
+    pub warnings: Vec<String>,
+    /// The fee recipient that the owner has confirmed. `None` until the split is planned.
+    pub fee_recipient: Option<String>,
 }
 
 /// Current task, and the latest results.
@@ -214,6 +229,8 @@ pub struct SsvReply {
     pub failed: Option<SsvFailure>,
     /// Operators from the latest search.
     pub operators: Option<SsvOperators>,
+    /// Keystores that are waiting for their split.
+    pub opened: Option<SsvOpened>,
     /// Latest key shares.
     pub made: Option<SsvMade>,
     /// Latest check before a registration.
@@ -283,6 +300,22 @@ pub struct SsvFailure {
     pub error: UiError,
     /// Time from which another attempt can succeed, if only waiting helps.
     pub retry_ms: Option<u64>,
+    /// Set if the task failed because of the account's fee recipient.
+    pub fee_recipient: Option<Box<SsvFeeRecipient>>,
+}
+
+/// An account whose fee recipient the owner hasn't confirmed for the next validators. All
+/// validators of an account share one fee recipient.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SsvFeeRecipient {
+    pub account: String,
+    /// The address that the account pays now.
+    pub current: String,
+    /// How many validators the account has registered already.
+    pub validators: u32,
+    /// The other address that the owner has named, if any.
+    pub confirmed: Option<String>,
 }
 
 /// Operators from a search.
@@ -353,7 +386,9 @@ pub struct SsvMade {
     pub ceremony: Option<SsvCeremonyFiles>,
     /// Owner, operators and validators.
     pub shares: SsvShares,
-    /// Warnings for the owner, such as keystores that were not used.
+    /// After a split: the fee recipient that the owner has confirmed.
+    pub fee_recipient: Option<String>,
+    /// Warnings for the owner.
     pub warnings: Vec<String>,
 }
 
@@ -401,14 +436,8 @@ pub struct SsvChecked {
     pub shares: SsvShares,
     /// Number of validators that need another registration afterwards.
     pub remaining: u32,
-    /// Values from the chain. `None`: there is no execution client, so only the file itself was
-    /// checked.
+    /// Values from the chain. `None` if all validators are registered.
     pub chain: Option<SsvTransaction>,
-    /// Says which part of the doppelganger check couldn't be done. Only used without `chain`, which
-    /// has its own warnings.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
-    pub warning: Option<String>,
 }
 
 /// Values of the transaction that registers validators.
@@ -569,24 +598,24 @@ mod tests {
 
     #[test]
     fn password_is_sent_to_the_node_and_never_printed() {
-        let keys = SsvKeys { password: Secret::from("hunter2"), ..SsvKeys::default() };
-        let request = SsvStartRequest {
-            network: "hoodi".into(),
-            task: SsvTask::Split { registration: SsvTerms::default(), keys },
-        };
+        let request =
+            SsvKeystoresRequest { password: Some("hunter2".into()), ..Default::default() };
         assert!(!format!("{request:?}").contains("hunter2"));
         let sent = serde_json::to_value(&request).unwrap();
-        assert_eq!(sent["task"]["keys"]["password"], "hunter2");
-        assert_eq!(serde_json::from_value::<SsvStartRequest>(sent).unwrap(), request);
+        assert_eq!(sent["password"], "hunter2");
+        assert_eq!(serde_json::from_value::<SsvKeystoresRequest>(sent).unwrap(), request);
     }
 
     #[test]
     fn misspelt_field_of_a_task_is_rejected() {
-        let task = |keys| json!({"kind": "split", "registration": {}, "keys": keys});
-        let request = |keys| json!({"network": "hoodi", "task": task(keys)});
-        assert!(serde_json::from_value::<SsvStartRequest>(request(json!({"file": "/a"}))).is_ok());
-        assert!(
-            serde_json::from_value::<SsvStartRequest>(request(json!({"files": "/a"}))).is_err()
-        );
+        let task =
+            |terms| json!({"kind": "plan_split", "registration": terms, "fee_recipient": ""});
+        let read = |terms| {
+            serde_json::from_value::<SsvStartRequest>(
+                json!({"network": "hoodi", "task": task(terms)}),
+            )
+        };
+        assert!(read(json!({"owner": "0x"})).is_ok());
+        assert!(read(json!({"owners": "0x"})).is_err());
     }
 }

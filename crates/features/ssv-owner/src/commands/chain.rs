@@ -2,6 +2,7 @@
 //! client, and saved for the next command.
 
 use std::ops::Deref;
+use std::path::PathBuf;
 
 use hearth_beacon::{BeaconError, block_on};
 use hearth_home::Installation;
@@ -12,10 +13,12 @@ use hearth_ssv::{InvalidOperatorKey, OperatorId};
 use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError, Source};
 use hearth_text::text;
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{SsvNetwork, ValidatorPubkey};
+use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 use thiserror::Error;
 
 use super::change_refusal::ChangeRefusal;
+use super::duties::DutiesError;
+use super::fee_recipient::{AccountFees, FeeRecipientRefusal};
 use super::stake::UnknownStake;
 use super::start_refusal::StartRefusal;
 
@@ -26,6 +29,9 @@ pub enum ChainError {
     /// The contract cannot be read.
     #[error(transparent)]
     Registry(#[from] RegistryError),
+    /// The beacon chain cannot be read.
+    #[error(transparent)]
+    Beacon(Box<DutiesError>),
     /// The contract refuses the registration.
     Refused(#[from] ContractRefusal),
     /// The public key of an operator is not usable.
@@ -35,6 +41,13 @@ pub enum ChainError {
     Problem(#[from] RegistrationProblem),
     /// The deposit file wasn't made for the execution client's chain, which has this ID.
     DepositNetwork(u64),
+    /// The network of this deposit file is unknown, because it can't be read.
+    DepositFile { path: PathBuf, reason: String },
+    /// The fees would go to an address that the owner hasn't confirmed.
+    #[error(transparent)]
+    FeeRecipient(#[from] FeeRecipientRefusal),
+    /// The registration would break Lido's terms, for this reason in complete sentences.
+    Lido(String),
     /// A change to registered validators is refused.
     #[error(transparent)]
     Change(#[from] ChangeRefusal),
@@ -56,7 +69,11 @@ pub enum ChainError {
 impl Explain for ChainError {
     fn explain(&self) -> Explanation {
         match self {
+            Self::Registry(error) if error.is_of_history() => {
+                error.explain().and_remedy(text!("check.useLogClient").trim_end_matches('.'))
+            }
             Self::Registry(error) => error.explain(),
+            Self::Beacon(error) => error.explain(),
             Self::Refused(refusal) => {
                 refusal.explain().context("the contract would refuse the registration")
             }
@@ -69,6 +86,12 @@ impl Explain for ChainError {
                 text!("payment.ssv.otherNetwork.cause", chain),
                 text!("payment.ssv.otherNetwork.remedy"),
             ),
+            Self::DepositFile { path, reason } => Explanation::new(
+                text!("payment.ssv.unreadable.cause", path = path.display(), reason),
+                text!("payment.ssv.unreadable.remedy"),
+            ),
+            Self::FeeRecipient(refusal) => refusal.explain(),
+            Self::Lido(reason) => Explanation::without_remedy(reason),
             Self::Change(refusal) => refusal.explain(),
             Self::Start(refusal) => refusal.explain(),
             Self::NoDirectory => Explanation::new(
@@ -85,6 +108,12 @@ impl Explain for ChainError {
             ),
             Self::Stake(error) => error.explain(),
         }
+    }
+}
+
+impl From<DutiesError> for ChainError {
+    fn from(error: DutiesError) -> Self {
+        Self::Beacon(Box::new(error))
     }
 }
 
@@ -145,6 +174,12 @@ impl Chain {
         members.map(|(validator, _)| *validator).collect()
     }
 
+    pub(super) fn account_fees(&self, owner: OwnerAddress) -> AccountFees {
+        let owned = self.state.registrations().filter(|(_, known)| known.cluster.owner == owner);
+        let recipient = self.state.fee_recipient(&owner);
+        AccountFees { owner, recipient, validators: owned.count() }
+    }
+
     /// The stake that the contract currently charges a cluster for, in ETH.
     pub(super) async fn reported_stake(
         &self,
@@ -191,11 +226,9 @@ pub(super) fn block_on_chain_query<T, E: From<RegistryError>>(
     block_on(question).map_err(RegistryError::System)?
 }
 
-/// Returns the ID of the chain that the execution client follows. The client needn't be synced.
-pub fn followed_chain(source: ChainSource<'_>) -> Result<u64, ChainError> {
-    Ok(block_on_chain_query(Source::detect(source.execution_client, source.private))?
-        .network
-        .chain_id)
+/// Returns the network that the execution client follows. The client needn't be synced.
+pub fn followed_network(source: ChainSource<'_>) -> Result<SsvNetwork, ChainError> {
+    Ok(block_on_chain_query(Source::detect(source.execution_client, source.private))?.network)
 }
 
 /// Checks that the execution client follows the chain of `network`. Blocks, and must not be called

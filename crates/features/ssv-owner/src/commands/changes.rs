@@ -58,24 +58,15 @@ pub fn prepare_change(
 }
 
 impl Chain {
-    /// Selects the SSV cluster, applies the rule for the change, and simulates the call.
+    /// Applies the rule for the change, and simulates the call.
     async fn prepare(
         &self,
         order: ChangeOrder<'_>,
         check: &mut DoppelgangerCheck<'_>,
     ) -> Result<SsvPrepared, ChainError> {
-        let cluster =
-            rules::choose(self.clusters_of(order.subject), order.operators, order.change)?;
-        let mut report = self.report(cluster).await?;
         let mut warnings = Vec::new();
-        let mut decision = self.decide(order, check, &mut report, &mut warnings).await?;
+        let (mut decision, call) = self.decide(order, check, &mut warnings).await?;
 
-        let cluster = (&report.cluster, &report.snapshot);
-        let call = Contracts::for_network(&self.network).transaction(
-            decision.action(),
-            cluster,
-            decision.value_wei(),
-        );
         let lacks_ether = match self.lacks_ether(&call).await {
             Err(ChainError::Refused(reason)) => {
                 return Err(ChangeRefusal::ByContract(reason).into());
@@ -101,67 +92,100 @@ impl Chain {
         SsvPrepared { effects, warnings, phrase, transaction, sheet }
     }
 
-    /// Reads the facts that this change's rule needs, and applies the rule. Warnings about the
-    /// assumed stake are added to `warnings`. For a top-up, the costs in `report` are raised to
-    /// match the stake on the beacon chain.
+    /// Reads the facts that this change's rule needs, applies the rule, and builds the call.
+    /// Warnings about the assumed stake are added to `warnings`.
     async fn decide(
         &self,
         order: ChangeOrder<'_>,
         check: &mut DoppelgangerCheck<'_>,
-        report: &mut ClusterReport,
         warnings: &mut Vec<String>,
-    ) -> Result<rules::Decision, ChainError> {
+    ) -> Result<(rules::Decision, ContractCall), ChainError> {
         let ChangeOrder { subject, change, beacon_nodes, .. } = order;
         let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
-        let members = self.cluster_validators(&report.cluster);
-        // Exits and removals apply to these validators. Payments apply to all `members`.
-        let named = match subject {
-            Subject::Validator(validator) => vec![validator],
-            Subject::Owner(_) => members.clone(),
-        };
 
-        let decision = match change {
+        let (decision, report) = match change {
+            SsvChange::FeeRecipient { address } => {
+                return self.decide_fee_recipient(order, address).await;
+            }
             SsvChange::AddBalance { days } => {
-                warnings.extend(self.add_stake(std::slice::from_mut(report), sources).await?);
+                let mut report = self.chosen_cluster(order).await?;
+                // This raises the costs to match the stake on the beacon chain.
+                warnings.extend(self.add_stake(std::slice::from_mut(&mut report), sources).await?);
+                let members = self.cluster_validators(&report.cluster);
                 let stages =
                     standing::read(&members, beacon_nodes, self.network, Agreement::Answering)
                         .await;
-                rules::add_balance(report, &stages, *days)
+                (rules::add_balance(&report, &stages, *days)?, report)
             }
             SsvChange::Reactivate { days } => {
-                rules::check_reactivation(report, *days)?;
+                let report = self.chosen_cluster(order).await?;
+                rules::check_reactivation(&report, *days)?;
+                let members = self.cluster_validators(&report.cluster);
                 let clearance = check.request_clearance(&members, self.network).await?;
                 let stakes = Stakes::read(sources, &[], &members, self.network).await;
                 warnings.extend(stakes.unconfirmed());
-                let costs = self.costs_after_reactivation(report, &members, &stakes).await?;
-                rules::reactivate(report, costs, clearance, *days)
-            }
-            SsvChange::FeeRecipient { address } => {
-                let owner = report.cluster.owner;
-                let current = self.state.fee_recipient(&owner);
-                let account =
-                    self.lido_account(owner, &[], beacon_nodes, DepositQueue::Search).await;
-                rules::set_fee_recipient(
-                    report,
-                    current,
-                    account.as_ref(),
-                    address,
-                    self.network.chain_id,
-                )
+                let costs = self.costs_after_reactivation(&report, &members, &stakes).await?;
+                (rules::reactivate(&report, costs, clearance, *days)?, report)
             }
             SsvChange::Exit => {
+                let report = self.chosen_cluster(order).await?;
+                let named = self.named_validators(subject, &report.cluster);
                 let stages =
                     standing::read(&named, beacon_nodes, self.network, Agreement::Answering).await;
-                rules::exit(report, &stages)
+                (rules::exit(&report, &stages)?, report)
             }
             SsvChange::Remove => {
+                let report = self.chosen_cluster(order).await?;
+                let named = self.named_validators(subject, &report.cluster);
                 let stages =
                     standing::read(&named, beacon_nodes, self.network, Agreement::All).await;
-                rules::remove(report, &stages)
+                (rules::remove(&report, &stages)?, report)
             }
-            SsvChange::Withdraw => rules::withdraw(report),
+            SsvChange::Withdraw => {
+                let report = self.chosen_cluster(order).await?;
+                (rules::withdraw(&report)?, report)
+            }
         };
-        Ok(decision?)
+
+        let call = Contracts::for_network(&self.network).transaction(
+            decision.action(),
+            (&report.cluster, &report.snapshot),
+            decision.value_wei(),
+        );
+        Ok((decision, call))
+    }
+
+    /// The fee recipient belongs to the account, so it can be set before the first registration.
+    async fn decide_fee_recipient(
+        &self,
+        order: ChangeOrder<'_>,
+        typed: &str,
+    ) -> Result<(rules::Decision, ContractCall), ChainError> {
+        let owner = match order.subject {
+            Subject::Owner(owner) => owner,
+            Subject::Validator(key) => {
+                self.state.registration(&key).ok_or(ChangeRefusal::Unregistered)?.cluster.owner
+            }
+        };
+        let lido = self.lido_account(owner, &[], order.beacon_nodes, DepositQueue::Search).await;
+
+        let chain_id = self.network.chain_id;
+        let (decision, recipient) =
+            rules::set_fee_recipient(self.account_fees(owner), lido.as_ref(), typed, chain_id)?;
+        let contracts = Contracts::for_network(&self.network);
+        Ok((decision, contracts.fee_recipient_transaction(owner, recipient)))
+    }
+
+    async fn chosen_cluster(&self, order: ChangeOrder<'_>) -> Result<ClusterReport, ChainError> {
+        self.report(rules::choose(self.clusters_of(order.subject), order.operators)?).await
+    }
+
+    /// The validators that an exit or a removal applies to. Payments apply to the whole cluster.
+    fn named_validators(&self, subject: Subject, cluster: &SsvClusterId) -> Vec<ValidatorPubkey> {
+        match subject {
+            Subject::Validator(validator) => vec![validator],
+            Subject::Owner(_) => self.cluster_validators(cluster),
+        }
     }
 
     /// The cluster of a validator, or those of an account that have validators or a balance.

@@ -5,8 +5,8 @@
 //! later. Those transactions need a [`Clearance`], and only a [`DoppelgangerCheck`] returns one.
 //!
 //! An active validator only passes if it has been silent, meaning that blocks or attestation
-//! rewards show no attestation from it in recent epochs. A recent attestation leads to a refusal,
-//! no matter who signed it.
+//! rewards show no attestation from it in recent epochs, up to the head. A recent attestation leads
+//! to a refusal, no matter who signed it, and so does an epoch that the beacon nodes can't show.
 
 mod check;
 mod observer;
@@ -15,8 +15,7 @@ pub(super) mod tests;
 
 use std::path::Path;
 
-use hearth_beacon::{ReadFailure, is_finalizing};
-use hearth_text::text;
+use hearth_beacon::is_finalizing;
 use hearth_types::{ChainSpec, Epoch, ValidatorPubkey};
 
 use super::duties::ChainState;
@@ -41,22 +40,9 @@ pub struct DoppelgangerSources<'a> {
 
 /// Proof that the check has found no other signer for some validators.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[must_use = "its warning says what the check could not see"]
 pub struct Clearance {
     validators: Vec<ValidatorPubkey>,
     exited: Vec<ValidatorPubkey>,
-    checked: CheckedRange,
-}
-
-/// How much of the beacon chain a check was able to see.
-#[derive(Clone, Debug, Eq, PartialEq)]
-enum CheckedRange {
-    UpToHead,
-    /// Everything except the current and the previous epoch, which only blocks can show. Holds the
-    /// reason if reading the blocks failed.
-    OlderEpochs(Option<ReadFailure>),
-    /// No beacon node reported the validators' states, for this reason.
-    Nothing(String),
 }
 
 /// Everything that the beacon chain shows about the validators.
@@ -89,20 +75,20 @@ fn judge(evidence: &Evidence) -> Result<Clearance, StartObstacle> {
         .iter()
         .filter_map(|validator| Some((evidence.required_wait(validator)?, *validator)));
     if let Some(((doubt, ready), validator)) = waits.max() {
-        if doubt == NotSilentReason::Unreported && report.blocks_failure.is_some() {
+        // Some beacon nodes don't serve the previous epoch's duties, so their blocks only become
+        // readable in the next epoch. That's worth a wait if they have the rewards.
+        if doubt == NotSilentReason::Unreported
+            && report.blocks_failure.is_some()
+            && !seen.is_silent_in_required_epochs(&validator)
+        {
             return Err(StartObstacle::Unreadable(report.failure_message().unwrap_or_default()));
         }
         let ready = spec.slot_start(spec.first_slot(ready));
         return Err(StartObstacle::NotSilent { validator, doubt, ready });
     }
 
-    let checked = if active.iter().all(|validator| seen.is_silent_up_to_head(validator)) {
-        CheckedRange::UpToHead
-    } else {
-        CheckedRange::OlderEpochs(report.blocks_failure.clone())
-    };
     let validators = states.iter().map(|(validator, _)| *validator).collect();
-    Ok(Clearance { validators, exited: evidence.in_state(ChainState::Exited), checked })
+    Ok(Clearance { validators, exited: evidence.in_state(ChainState::Exited) })
 }
 
 impl Evidence {
@@ -124,7 +110,7 @@ impl Evidence {
             return Some((NotSilentReason::Attested, silent_from(target)));
         }
 
-        if self.seen.is_silent_in_required_epochs(validator) {
+        if self.seen.is_silent(validator) {
             return None;
         }
         Some((NotSilentReason::Unreported, silent_from(now)))
@@ -132,20 +118,6 @@ impl Evidence {
 }
 
 impl Clearance {
-    /// A warning about what the check couldn't see, if anything.
-    pub fn warning(&self) -> Option<String> {
-        match &self.checked {
-            CheckedRange::UpToHead => None,
-            CheckedRange::OlderEpochs(failure) => {
-                let reason = failure
-                    .as_ref()
-                    .map_or_else(|| text!("ssv.clearance.oldHead"), ToString::to_string);
-                Some(text!("ssv.clearance.rewardsOnly", reason))
-            }
-            CheckedRange::Nothing(reason) => Some(text!("ssv.clearance.unchecked", reason)),
-        }
-    }
-
     /// Validators that are known to have exited.
     pub(super) fn exited(&self) -> &[ValidatorPubkey] {
         &self.exited

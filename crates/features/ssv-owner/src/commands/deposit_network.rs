@@ -1,8 +1,9 @@
 //! Checks that the deposit file next to the key shares was made for the connected chain.
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
 
-use hearth_files::read;
+use hearth_files::{ReadError, read};
 use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_types::Network;
 use serde::Deserialize;
@@ -10,8 +11,8 @@ use serde::Deserialize;
 use super::chain::ChainError;
 use super::stake::{DEPOSIT_FILE, StakeSources};
 
-/// Fails if the deposit file next to the key shares is for another network. A missing or unreadable
-/// file passes, and two private networks can't be told apart.
+/// Fails if the deposit file next to the key shares is unreadable, or for another network. There
+/// needn't be one, and two private networks can't be told apart.
 pub(super) fn check_deposit_network(
     sources: StakeSources<'_>,
     chain_id: u64,
@@ -21,10 +22,15 @@ pub(super) fn check_deposit_network(
         fork_version: Option<String>,
     }
 
-    let json =
-        sources.keyshares.and_then(|path| read(&path.with_file_name(DEPOSIT_FILE), MAX_BYTES).ok());
-    let entries: Vec<Entry> =
-        json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+    let Some(path) = sources.keyshares.map(|path| path.with_file_name(DEPOSIT_FILE)) else {
+        return Ok(());
+    };
+    let entries: Result<Vec<Entry>, String> = match read(&path, MAX_BYTES) {
+        Ok(json) => serde_json::from_slice(&json).map_err(|error| error.to_string()),
+        Err(ReadError::Io(error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        Err(error) => Err(error.to_string()),
+    };
+    let entries = entries.map_err(|reason| ChainError::DepositFile { path, reason })?;
     let versions = BTreeSet::from_iter(entries.into_iter().filter_map(|entry| entry.fork_version));
 
     // Both lookups return `None` for a private network.

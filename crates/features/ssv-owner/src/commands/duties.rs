@@ -37,6 +37,8 @@ pub enum DutiesError {
     Silent,
     /// The beacon nodes don't follow the network with this name.
     OtherChain(&'static str),
+    /// No beacon node serves the deposit queue.
+    NoQueue,
     /// A request to the beacon nodes failed.
     Failed(#[from] BeaconFailure),
     /// The async runtime did not start.
@@ -67,6 +69,9 @@ impl Explain for DutiesError {
                 text!("ssv.duties.otherChain.cause", network),
                 text!("ssv.duties.otherChain.remedy"),
             ),
+            Self::NoQueue => {
+                Explanation::new(text!("ssv.assumed.noQueue"), text!("ssv.duties.failed.remedy"))
+            }
             Self::Failed(reason) => Explanation::new(
                 text!("ssv.duties.failed.cause", reason),
                 text!("ssv.duties.failed.remedy"),
@@ -84,6 +89,7 @@ impl DutiesError {
     pub(super) fn cause(&self) -> String {
         match self {
             Self::Silent => text!("ssv.assumed.silent"),
+            Self::NoQueue => text!("ssv.assumed.noQueue"),
             Self::Failed(failure) => failure.to_string(),
             other => other.to_string(),
         }

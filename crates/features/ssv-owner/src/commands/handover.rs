@@ -1,8 +1,8 @@
 //! Checks that validators have stopped signing elsewhere, before their keys are split and handed
 //! over to SSV operators.
 //!
-//! Two signers with the same key get the validator slashed. So the owner stops the old client and
-//! exports its signing history (slashing protection data), and the chain must show that the
+//! Two signers with the same key get the validator slashed. So the keys are removed from the old
+//! client, and its signing history (slashing protection data) and the chain must show that the
 //! validator is silent, meaning that it no longer attests.
 //!
 //! `clearance` checks again at the registration. This earlier check is still needed, because the
@@ -12,7 +12,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_beacon::REWARDS_FINAL_AFTER;
+use hearth_api::old_client::OldClientView;
+use hearth_beacon::{REWARDS_FINAL_AFTER, block_on};
+use hearth_cluster::removal::{NoBlockAhead, RemovalError, no_block_ahead};
 use hearth_cluster::{ClusterFileError, read_lock};
 use hearth_home::clock;
 use hearth_home::folder::{LOCK, cluster_folders};
@@ -25,7 +27,7 @@ use hearth_types::explanation::{Explain, Explanation};
 use hearth_types::{Epoch, SsvNetwork, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
-use super::duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
+use super::duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, connect, latest_duties};
 
 /// How many epochs without an attestation show that a validator has stopped.
 pub(super) const SILENT_EPOCHS: u64 = 2;
@@ -35,8 +37,6 @@ pub(super) const SILENT_EPOCHS: u64 = 2;
 pub struct Handover<'a> {
     /// Data directory of this node.
     pub home: &'a Path,
-    /// The signing history of the client that ran the validators.
-    pub history: EarlierHistory<'a>,
     /// URLs of beacon nodes.
     pub beacon_nodes: &'a [String],
     /// Network of the operators.
@@ -50,13 +50,39 @@ pub enum EarlierHistory<'a> {
     Missing,
     /// Files, folders or databases with the history.
     Files(&'a [PathBuf]),
-    /// SSV operators ran the validators and keep the history, so there's no file.
-    WithOperators,
+    /// The folder with the history that the old client returned when it deleted the keys.
+    Returned(&'a Path),
+    /// The old client no longer exists, or has never signed, so only the chain can show the silence.
+    /// That includes SSV operators from whom the validators were removed.
+    Unavailable,
 }
 
-impl EarlierHistory<'_> {
-    /// Tells the owner how to get the history to the operators. It only names a single JSON file,
-    /// because a folder may contain the keystores too.
+/// Proof that the chain shows no other signer for the validators of a split.
+#[derive(Debug)]
+pub struct Silence {
+    protection: Option<String>,
+}
+
+impl Silence {
+    /// Sentences on how well the signing history protects the validators, if one was read.
+    pub fn protection(&self) -> Option<String> {
+        self.protection.clone()
+    }
+}
+
+impl<'a> EarlierHistory<'a> {
+    /// Prefers the history that the old client has returned to the `files` that the owner chose.
+    pub fn choose(client: &'a OldClientView, files: &'a [PathBuf]) -> Self {
+        match (&client.history, files) {
+            (Some(folder), _) => Self::Returned(Path::new(folder)),
+            (None, []) if client.is_stated_gone || client.address.is_some() => Self::Unavailable,
+            (None, []) => Self::Missing,
+            (None, files) => Self::Files(files),
+        }
+    }
+
+    /// Tells the owner how to get the history to the operators. It never names a folder that the
+    /// owner chose, because that may contain the keystores too.
     pub fn advice(self) -> Option<String> {
         match self {
             Self::Files([path])
@@ -65,7 +91,8 @@ impl EarlierHistory<'_> {
                 Some(text!("ssv.sendHistory", path = path.display()))
             }
             Self::Files(_) => Some(text!("ssv.sendExport")),
-            Self::Missing | Self::WithOperators => None,
+            Self::Returned(path) => Some(text!("ssv.sendHistory", path = path.display())),
+            Self::Missing | Self::Unavailable => None,
         }
     }
 }
@@ -108,7 +135,7 @@ pub enum HandoverError {
         /// When it will have been silent for long enough, if it signs nothing from now on.
         ready: UnixMillis,
     },
-    /// The validator attested after the signing history was exported.
+    /// The validator attested after the last entry in the signing history.
     Outdated(ValidatorPubkey),
 }
 
@@ -160,44 +187,85 @@ impl Explain for HandoverError {
     }
 }
 
-/// Checks that no other client is signing for these validators. Validators that haven't had any
-/// duties yet need no evidence. If a signing history was read, returns sentences that describe how
-/// well it protects the validators.
-///
-/// Blocks, and must not be called from an async task.
-pub fn check_handover(
-    validators: &[ValidatorPubkey],
-    handover: Handover<'_>,
-) -> Result<Option<String>, HandoverError> {
-    let Handover { home, history, beacon_nodes, network } = handover;
-    check_own_clusters(home, validators)?;
-    check_report(&latest_duties(validators, beacon_nodes, network)?, history)
+impl Handover<'_> {
+    /// Runs the checks that don't need the validators to have stopped, so that they aren't stopped
+    /// in vain. Blocks, and must not be called from an async task.
+    pub fn check_before_removal(self, validators: &[ValidatorPubkey]) -> Result<(), HandoverError> {
+        check_states(&self.report(validators)?)
+    }
+
+    /// Checks that no other client is signing for these validators. Validators that haven't had any
+    /// duties yet need no evidence. Blocks, and must not be called from an async task.
+    pub fn check_silence(
+        self,
+        validators: &[ValidatorPubkey],
+        history: EarlierHistory<'_>,
+    ) -> Result<Silence, HandoverError> {
+        check_report(&self.report(validators)?, history)
+    }
+
+    /// Looks for a block that would be lost if the keys were removed now. The outer error means
+    /// that no beacon node responds. Blocks, and must not be called from an async task.
+    pub fn look_for_blocks(
+        self,
+        validators: &[ValidatorPubkey],
+    ) -> Result<Result<NoBlockAhead, RemovalError>, DutiesError> {
+        let look = async {
+            let (nodes, _) = connect(self.beacon_nodes, self.network).await?;
+            Ok(no_block_ahead(&nodes, validators, clock::now()).await)
+        };
+        block_on(look).map_err(DutiesError::System)?
+    }
+
+    fn report(self, validators: &[ValidatorPubkey]) -> Result<DutyReport, HandoverError> {
+        check_own_clusters(self.home, validators)?;
+        Ok(latest_duties(validators, self.beacon_nodes, self.network)?)
+    }
 }
 
 /// Checks that the reported validators can get a new signer.
 fn check_report(
     report: &DutyReport,
     history: EarlierHistory<'_>,
-) -> Result<Option<String>, HandoverError> {
+) -> Result<Silence, HandoverError> {
+    check_states(report)?;
+    if !has_active(report) {
+        return Ok(Silence { protection: None });
+    }
+
+    let signed = match history {
+        EarlierHistory::Missing => return Err(HandoverError::NoHistory),
+        EarlierHistory::Files(paths) => Some(read_history(paths, report)?),
+        EarlierHistory::Returned(folder) => Some(read_history(&[folder.to_owned()], report)?),
+        EarlierHistory::Unavailable => None,
+    };
+    let mut targets = signed.as_ref().map(latest_targets);
+    // A client leaves out a key with which it has never signed.
+    if let (EarlierHistory::Returned(_), Some(targets)) = (history, &mut targets) {
+        for duties in &report.validators {
+            targets.entry(duties.validator).or_default();
+        }
+    }
+
+    check_silence(report, targets.as_ref())?;
+    Ok(Silence { protection: signed.and_then(|signed| describe(&signed, report)) })
+}
+
+/// Checks that no validator has exited, and that the chain is finalizing if one is active.
+fn check_states(report: &DutyReport) -> Result<(), HandoverError> {
     let exited = report.validators.iter().find(|duties| duties.state == ChainState::Exited);
     if let Some(ValidatorDuties { validator, .. }) = exited {
         return Err(HandoverError::Exited(*validator));
     }
 
-    if report.validators.iter().all(|duties| duties.state != ChainState::Active) {
-        return Ok(None);
-    }
-    if !report.is_finalizing() {
+    if has_active(report) && !report.is_finalizing() {
         return Err(HandoverError::NotFinal);
     }
+    Ok(())
+}
 
-    let history = match history {
-        EarlierHistory::Missing => return Err(HandoverError::NoHistory),
-        EarlierHistory::Files(paths) => Some(read_history(paths, report)?),
-        EarlierHistory::WithOperators => None,
-    };
-    check_silence(report, history.as_ref().map(latest_targets).as_ref())?;
-    Ok(history.and_then(|history| describe(&history, report)))
+fn has_active(report: &DutyReport) -> bool {
+    report.validators.iter().any(|duties| duties.state == ChainState::Active)
 }
 
 /// Describes how well `history` protects the active validators. Call it once the chain has shown
@@ -230,17 +298,14 @@ pub fn check_own_clusters(
 ) -> Result<(), HandoverError> {
     let unreadable = |source| HandoverError::Unreadable { path: home.to_owned(), source };
     for folder in cluster_folders(home).map_err(unreadable)? {
-        let lock = match read_lock(&folder.join(LOCK)) {
-            Ok(lock) => lock,
-            // The node may run as another user who can read the lock, so it may be signing.
-            Err(ClusterFileError::Unreadable { path, source })
-                if source.kind() != io::ErrorKind::InvalidData =>
-            {
-                return Err(HandoverError::Unreadable { path, source });
+        // Even if this node can't use the lock, the cluster's other operators may be signing.
+        let path = folder.join(LOCK);
+        let lock = read_lock(&path).map_err(|error| match error {
+            ClusterFileError::Unreadable { path, source } => {
+                HandoverError::Unreadable { path, source }
             }
-            // With a damaged lock, the node cannot sign either.
-            Err(_) => continue,
-        };
+            _ => HandoverError::Unreadable { path, source: io::ErrorKind::InvalidData.into() },
+        })?;
 
         let has = |validator: &&ValidatorPubkey| {
             lock.validators
@@ -344,7 +409,7 @@ mod tests {
         let check = |state, finalized: Option<u64>| {
             let report =
                 DutyReport { finalized: finalized.map(Epoch::new), ..report(state, &[false; 8]) };
-            check_report(&report, EarlierHistory::WithOperators)
+            check_report(&report, EarlierHistory::Unavailable)
         };
         assert!(check(ChainState::Active, Some(NOW - 4)).is_ok());
         assert!(matches!(check(ChainState::Active, Some(NOW - 5)), Err(HandoverError::NotFinal)));
@@ -387,7 +452,7 @@ mod tests {
         assert!(is_unknown(), "the lock cannot be read");
         std::fs::remove_dir(&lock).unwrap();
         std::fs::write(&lock, "{").unwrap();
-        assert!(check().is_ok(), "the lock is damaged");
+        assert!(is_unknown(), "the lock is damaged");
     }
 
     #[test]
@@ -424,6 +489,19 @@ mod tests {
         assert!(matches!(check(ChainState::Active, &earlier), Err(HandoverError::Outdated(_))));
         assert!(check(ChainState::Active, &[(VALIDATOR, Epoch::new(95))]).is_ok());
         assert!(check(ChainState::Waiting, &[]).is_ok(), "it has signed nothing yet");
+    }
+
+    #[test]
+    fn returned_history_may_lack_a_validator_unless_another_client_has_attested_for_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let check = |attested: &[bool]| {
+            let report = report(ChainState::Active, attested);
+            let file = std::fs::File::create(folder.path().join("history.json")).unwrap();
+            Interchange::new(report.spec.genesis_validators_root, Vec::new()).write(&file).unwrap();
+            check_report(&report, EarlierHistory::Returned(folder.path()))
+        };
+        check(&[false; 8]).unwrap();
+        assert!(matches!(check(&[false, false, true]), Err(HandoverError::Outdated(_))));
     }
 
     #[test]

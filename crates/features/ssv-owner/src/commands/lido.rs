@@ -90,14 +90,30 @@ impl LidoAccount {
         }
     }
 
-    /// Warnings to show before new validators are registered: a [`Self::mixing_conflict`], and for
-    /// Lido validators a fee recipient that isn't Lido's yet.
-    pub(super) fn warnings(&self, are_lidos: bool) -> Vec<String> {
-        let unset = || format!("{} {}", self.lido.fee_rule(), text!("lido.ssv.setRecipient"));
-        self.mixing_conflict(are_lidos)
-            .into_iter()
-            .chain((are_lidos && !self.pays_lido()).then(unset))
-            .collect()
+    /// Checks a registration against Lido's terms, and returns a step that must follow it. `kinds`
+    /// holds `true` if any of its validators is Lido's, and `false` if any isn't.
+    pub(super) fn check_registration(
+        &self,
+        kinds: &BTreeSet<bool>,
+        has_deposit: bool,
+    ) -> Result<Option<String>, String> {
+        let misses_lido = kinds.contains(&true) && !self.pays_lido();
+        // The owner has confirmed where the fees of existing validators go. They may be on a mixed
+        // account already, and must be able to change their operators.
+        if has_deposit {
+            return if misses_lido { Err(self.lido.fee_rule()) } else { Ok(None) };
+        }
+
+        if kinds.len() > 1 {
+            return Err(text!("lido.ssv.mixedFile"));
+        }
+        if let Some(conflict) = kinds.iter().find_map(|kind| self.mixing_conflict(*kind)) {
+            return Err(conflict);
+        }
+
+        // The check before the deposit enforces this step.
+        let step = || format!("{} {}", self.lido.fee_rule(), text!("lido.ssv.setRecipient"));
+        Ok(misses_lido.then(step))
     }
 
     /// The validators that are or may be Lido's. `before` lists those that were known to have
@@ -253,16 +269,23 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn registration_names_a_mix_and_a_fee_recipient_that_is_not_set() {
-        let warnings = account(false, &[Seen::Own]).warnings(true).concat();
-        assert!(
-            warnings.contains("need a separate account")
-                && warnings.contains(LIDO[1].fee_recipient),
-            "{warnings}"
-        );
-        assert_eq!(
-            [account(true, &[]).warnings(true), account(false, &[]).warnings(false)].concat().len(),
-            0
-        );
+    fn registration_is_refused_for_a_mix_and_for_a_funded_validator_whose_fees_miss_lido() {
+        use Seen::Own;
+        let rule = LIDO[1].fee_rule();
+        let step = format!("{rule} {}", text!("lido.ssv.setRecipient"));
+        for (pays_lido, registered, kinds, has_deposit, expected) in [
+            (false, &[][..], &[false][..], false, Ok(None)),
+            (true, &[], &[true], false, Ok(None)),
+            (false, &[], &[true], false, Ok(Some(step))),
+            (false, &[], &[true, false], false, Err(text!("lido.ssv.mixedFile"))),
+            (false, &[Own], &[true], false, Err(text!("lido.ssv.hasOthers"))),
+            (true, &[], &[false], false, Err(text!("lido.ssv.isLidos"))),
+            (false, &[], &[true], true, Err(rule)),
+            (true, &[Own], &[true], true, Ok(None)),
+        ] {
+            let kinds = kinds.iter().copied().collect();
+            let found = account(pays_lido, registered).check_registration(&kinds, has_deposit);
+            assert_eq!(found, expected, "{pays_lido} {registered:?} {kinds:?} {has_deposit}");
+        }
     }
 }

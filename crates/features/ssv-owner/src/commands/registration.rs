@@ -8,7 +8,6 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use futures::future::join;
 use hearth_api::wallet::Transaction;
 use hearth_beacon::CallOutcome;
 use hearth_home::draft::{Unwritable, create_atomically};
@@ -20,12 +19,13 @@ use hearth_ssv::keyshares::Registration;
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
 use hearth_ssv_registry::{Pace, Progress};
 use hearth_text::text;
-use hearth_types::{ContractCall, OwnerAddress, SsvNetwork, ValidatorPubkey};
+use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, ValidatorPubkey};
 use serde_json::json;
 
 use super::chain::{Chain, ChainError, ChainSource, block_on_chain_query};
 use super::clearance::{Clearance, DoppelgangerCheck, DoppelgangerSources};
 use super::deposit_network::check_deposit_network;
+use super::fee_recipient::AccountFees;
 use super::lido::DepositQueue;
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 use super::start_refusal::StartTransaction;
@@ -43,13 +43,25 @@ pub struct ChainCheck {
     pub left: BTreeSet<OperatorId>,
 }
 
-/// The time and stake that the registration's payment must cover.
-#[derive(Clone, Copy, Debug)]
-pub struct Coverage<'a> {
-    /// Days until the cluster could be liquidated.
-    pub days: u32,
-    /// Where to find out the validators' stake, which the fees depend on.
-    pub stake: StakeSources<'a>,
+/// The owner's request to register the validators of a key shares file.
+#[derive(Clone, Copy)]
+pub struct RegistrationOrder<'a> {
+    pub file: &'a KeysharesFile,
+    /// The file's path. A deposit file may be next to it.
+    pub path: Option<&'a Path>,
+    /// The stake of each validator in ETH, if the owner has entered it.
+    pub stake_eth: Option<u32>,
+    /// The address that the owner has confirmed for the validators' fees.
+    pub fee_recipient: Option<ExecutionAddress>,
+    pub signers: DoppelgangerSources<'a>,
+}
+
+/// Proof that some validators have passed every check that needs the beacon chain.
+struct Cleared {
+    stakes: Stakes,
+    /// A step that Lido's terms require between the registration and the deposit.
+    lido_step: Option<String>,
+    _clearance: Clearance,
 }
 
 /// A prepared transaction that registers validators.
@@ -66,27 +78,26 @@ pub struct RegistrationPlan {
     pub lacks_ether: bool,
     /// The stake that the transaction's payment covers.
     pub stake: AssumedStake,
-    /// The result of the doppelganger check for these validators.
-    clearance: Clearance,
-    /// Warnings about Lido's terms.
-    lido: Vec<String>,
+    /// A step that Lido's terms require between the registration and the deposit.
+    lido_step: Option<String>,
 }
 
 /// Checks the operators, owner and nonce of new key shares against the chain, and that `validators`
-/// aren't already registered.
+/// aren't already registered. Returns where the owner's fees go.
 pub fn check_terms(
     terms: &Registration,
     validators: &[ValidatorPubkey],
     source: ChainSource<'_>,
     progress: Progress<'_>,
-) -> Result<(), ChainError> {
+) -> Result<AccountFees, ChainError> {
     block_on_chain_query(async {
         // Before a key ceremony there are no validators yet, so no key shares can have been copied.
         let chain = match validators {
             [] => Chain::open(source, progress).await?,
             _ => Chain::open_with_copies(source, Pace::Command, progress).await?,
         };
-        Ok(contract::check_terms(terms, validators, &chain.state)?)
+        contract::check_terms(terms, validators, &chain.state)?;
+        Ok(chain.account_fees(terms.owner))
     })
 }
 
@@ -117,59 +128,54 @@ pub fn check_on_chain(
     })
 }
 
-/// Like [`check_on_chain`], and also runs the doppelganger check for the validators that aren't
-/// registered yet.
+/// Runs the checks of [`plan_registration`] for all unregistered validators of a file, for an owner
+/// who registers them with another tool.
 pub fn check_before_registration(
-    file: &KeysharesFile,
-    signers: DoppelgangerSources<'_>,
+    order: RegistrationOrder<'_>,
     source: ChainSource<'_>,
     progress: Progress<'_>,
-) -> Result<(ChainCheck, Clearance), ChainError> {
+) -> Result<ChainCheck, ChainError> {
     block_on_chain_query(DoppelgangerCheck::run(
         StartTransaction::Registration,
-        signers,
+        order.signers,
         async |check| {
             let chain = Chain::open_with_copies(source, Pace::Command, progress).await?;
-            let checked = chain.check(file).await?;
-            let missing = keys(&checked.missing);
-            let clearance = check.request_clearance(&missing, chain.network).await?;
-            Ok((checked, clearance))
+            let checked = chain.check(order.file).await?;
+            if !checked.missing.is_empty() {
+                Box::pin(chain.clear(order, &checked.missing, &[], check)).await?;
+            }
+            Ok(checked)
         },
     ))
 }
 
-/// Runs the doppelganger check for all validators in a file. Without an execution client, this is
-/// all that can be checked, and the owner has to register through SSV Network's web app.
-pub fn check_for_web_app(
-    file: &KeysharesFile,
-    signers: DoppelgangerSources<'_>,
-    network: SsvNetwork,
-) -> Result<Clearance, ChainError> {
-    block_on_chain_query(DoppelgangerCheck::run(
-        StartTransaction::Registration,
-        signers,
-        async |check| Ok(check.request_clearance(&keys(file.validators()), network).await?),
-    ))
-}
-
 /// Checks a file, and prepares a transaction for as many of its unregistered validators as fit into
-/// one. Returns `None` if all of them are registered.
+/// one. Its payment lasts for `days`. Returns `None` if all of them are registered.
 pub fn plan_registration(
-    file: &KeysharesFile,
-    coverage: Coverage<'_>,
-    signers: DoppelgangerSources<'_>,
+    order: RegistrationOrder<'_>,
+    days: u32,
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<Option<RegistrationPlan>, ChainError> {
     block_on_chain_query(DoppelgangerCheck::run(
         StartTransaction::Registration,
-        signers,
+        order.signers,
         async |check| {
             let chain = Chain::open_with_copies(source, Pace::Command, progress).await?;
-            let ChainCheck { missing, .. } = chain.check(file).await?;
-            Box::pin(chain.plan(file, &missing, coverage, check)).await
+            let ChainCheck { missing, .. } = chain.check(order.file).await?;
+            Box::pin(chain.plan(order, &missing, days, check)).await
         },
     ))
+}
+
+impl RegistrationOrder<'_> {
+    const fn stake_sources(&self) -> StakeSources<'_> {
+        StakeSources {
+            entered: self.stake_eth,
+            beacon_nodes: self.signers.beacon_nodes,
+            keyshares: self.path,
+        }
+    }
 }
 
 fn keys(shares: &[KeyShares]) -> Vec<ValidatorPubkey> {
@@ -205,55 +211,63 @@ impl Chain {
         Ok(ChainCheck { registered: file.validators().len() - missing.len(), missing, left })
     }
 
-    /// Prepares the next registration transaction. `missing` is the validators of `file` that
+    /// Runs the checks that need the beacon chain for the `new` validators. It also reads the stake
+    /// of the registered validators in `others`.
+    async fn clear(
+        &self,
+        order: RegistrationOrder<'_>,
+        new: &[KeyShares],
+        others: &[ValidatorPubkey],
+        check: &mut DoppelgangerCheck<'_>,
+    ) -> Result<Cleared, ChainError> {
+        let sources = order.stake_sources();
+        let of_file = keys(order.file.validators());
+        let stakes = Stakes::read(sources, &of_file, others, self.network).await.confirmed()?;
+
+        let owners = BTreeSet::from_iter(new.iter().map(KeyShares::owner));
+        let new = keys(new);
+        let has_deposit = new.iter().any(|key| stakes.has_deposit(key));
+        let kinds = BTreeSet::from_iter(new.iter().map(|key| stakes.is_lidos(key)));
+        let mut lido_step = None;
+        for owner in owners {
+            self.account_fees(owner).check_registration(order.fee_recipient, has_deposit)?;
+
+            let account =
+                self.lido_account(owner, &of_file, sources.beacon_nodes, DepositQueue::Search);
+            if let Some(account) = account.await {
+                lido_step =
+                    account.check_registration(&kinds, has_deposit).map_err(ChainError::Lido)?;
+            }
+        }
+
+        // This comes last, so that the clearance is as recent as possible.
+        let clearance = check.request_clearance(&new, self.network).await?;
+        Ok(Cleared { stakes, lido_step, _clearance: clearance })
+    }
+
+    /// Prepares the next registration transaction. `missing` is the validators of the file that
     /// aren't registered yet.
     async fn plan(
         &self,
-        file: &KeysharesFile,
+        order: RegistrationOrder<'_>,
         missing: &[KeyShares],
-        coverage: Coverage<'_>,
+        days: u32,
         check: &mut DoppelgangerCheck<'_>,
     ) -> Result<Option<RegistrationPlan>, ChainError> {
-        check_deposit_network(coverage.stake, self.network.chain_id)?;
+        check_deposit_network(order.stake_sources(), self.network.chain_id)?;
         let Some((cluster, validators)) = first_transaction(missing) else { return Ok(None) };
 
         let snapshot = self.state.cluster(&cluster);
         let accepted = self.cluster_validators(&cluster);
-        let new = keys(validators);
-
-        // This comes first, so that it doesn't download the deposit queue at the same time as
-        // `Stakes::read`, and the doppelganger clearance is as recent as possible.
-        let of_file = keys(file.validators());
-        let account = self
-            .lido_account(
-                cluster.owner,
-                &of_file,
-                coverage.stake.beacon_nodes,
-                DepositQueue::Search,
-            )
-            .await;
-
-        // Run these concurrently, because each of them has to wait for an unresponsive beacon node.
-        let (clearance, stakes) = join(
-            check.request_clearance(&new, self.network),
-            Stakes::read(coverage.stake, &of_file, &accepted, self.network),
-        )
-        .await;
-        let clearance = clearance?;
-
-        // `kinds` holds `true` if any new validator is Lido's, and `false` if any isn't.
-        let kinds = BTreeSet::from_iter(new.iter().map(|key| stakes.is_lidos(key)));
-        let mut lido = Vec::from_iter(
-            account.iter().flat_map(|it| kinds.iter().flat_map(|kind| it.warnings(*kind))),
-        );
-        lido.extend((kinds.len() > 1).then(|| text!("lido.ssv.mixedFile")));
+        let Cleared { stakes, lido_step, .. } =
+            Box::pin(self.clear(order, validators, &accepted, check)).await?;
 
         // The payment must cover the cluster's existing validators as well as the new ones.
         let reported = self.reported_stake((&cluster, &snapshot)).await?;
         let members = Members { accepted: &accepted, count: snapshot.validators, reported };
-        let stake = stakes.with_new(members, &new)?;
+        let stake = stakes.with_new(members, &keys(validators))?;
         let costs = self.costs((&cluster, &snapshot), stake.total).await?;
-        let value = costs.deposit_for(coverage.days);
+        let value = costs.deposit_for(days);
 
         let action = OwnerAction::Register(validators);
         let transaction =
@@ -267,8 +281,7 @@ impl Chain {
             remaining: missing.len() - validators.len(),
             lacks_ether,
             stake,
-            clearance,
-            lido,
+            lido_step,
         }))
     }
 
@@ -308,13 +321,9 @@ impl Chain {
 }
 
 impl RegistrationPlan {
-    /// Warnings about the doppelganger check, the assumed stake and Lido's terms.
+    /// Warnings about the assumed stake and Lido's terms.
     pub fn warnings(&self) -> Vec<String> {
-        self.clearance
-            .warning()
-            .into_iter()
-            .chain(self.stake.warnings.iter().chain(&self.lido).cloned())
-            .collect()
+        self.stake.warnings.iter().chain(&self.lido_step).cloned().collect()
     }
 
     /// The transaction's calldata in hex.

@@ -115,14 +115,12 @@ impl fmt::Display for AssumedStake {
 #[error("{}", self.explain())]
 pub struct UnknownStake {
     validator: ValidatorPubkey,
-    reason: String,
 }
 
 impl Explain for UnknownStake {
     fn explain(&self) -> Explanation {
-        let Self { validator, reason } = self;
         Explanation::new(
-            text!("ssv.assumed.unknown.cause", validator = validator.abbreviated(), reason),
+            text!("ssv.assumed.unknown.cause", validator = self.validator.abbreviated()),
             text!("ssv.assumed.unknown.remedy"),
         )
     }
@@ -146,7 +144,7 @@ pub(super) struct Stakes {
     deposits: FundsByValidator,
     chain: FundsByValidator,
     /// Why the beacon chain or its deposit queue couldn't be read.
-    unread: Option<String>,
+    unread: Option<DutiesError>,
 }
 
 impl Stakes {
@@ -159,12 +157,12 @@ impl Stakes {
         network: SsvNetwork,
     ) -> Self {
         let all: BTreeSet<_> = of_file.iter().chain(others).copied().collect();
-        let (chain, unread) = match read_chain(&Vec::from_iter(all), sources.beacon_nodes, network)
-            .await
-        {
-            Ok((chain, has_queue)) => (chain, (!has_queue).then(|| text!("ssv.assumed.noQueue"))),
-            Err(error) => (FundsByValidator::new(), Some(error.cause())),
-        };
+        let (chain, unread) =
+            match read_chain(&Vec::from_iter(all), sources.beacon_nodes, network).await {
+                Ok((chain, true)) => (chain, None),
+                Ok((chain, false)) => (chain, Some(DutiesError::NoQueue)),
+                Err(error) => (FundsByValidator::new(), Some(error)),
+            };
 
         let entered = sources.entered.map(|eth| u64::from(eth).clamp(MIN_ETH, MAX_ETH));
         Self {
@@ -173,6 +171,19 @@ impl Stakes {
             chain,
             unread,
         }
+    }
+
+    /// Fails unless the beacon chain and its deposit queue have been read.
+    pub(super) fn confirmed(self) -> Result<Self, DutiesError> {
+        match self.unread {
+            Some(error) => Err(error),
+            None => Ok(self),
+        }
+    }
+
+    /// Whether the validator is on the beacon chain or in its deposit queue.
+    pub(super) fn has_deposit(&self, validator: &ValidatorPubkey) -> bool {
+        self.chain.contains_key(validator)
     }
 
     /// The highest stake that any source shows for a validator, in ETH, and that source.
@@ -219,15 +230,13 @@ impl Stakes {
         let mut added = 0;
         let mut sources = BTreeSet::new();
         for validator in new {
-            let (eth, source) = self.validator_stake(validator).ok_or_else(|| UnknownStake {
-                validator: *validator,
-                reason: self.unread.clone().unwrap_or_else(|| text!("ssv.assumed.noDeposit")),
-            })?;
+            let (eth, source) =
+                self.validator_stake(validator).ok_or(UnknownStake { validator: *validator })?;
             added += eth;
             sources.insert(source);
         }
 
-        let mut warnings = Vec::from_iter(self.unconfirmed());
+        let mut warnings = Vec::new();
         if members.accepted.iter().any(|validator| self.validator_stake(validator).is_none()) {
             warnings.push(text!("ssv.assumed.others"));
         }
@@ -241,7 +250,7 @@ impl Stakes {
 
     /// A warning if the beacon chain or its deposit queue couldn't be read.
     pub(super) fn unconfirmed(&self) -> Option<String> {
-        self.unread.as_ref().map(|reason| text!("ssv.assumed.unconfirmed", reason))
+        self.unread.as_ref().map(|error| text!("ssv.assumed.unconfirmed", reason = error.cause()))
     }
 }
 

@@ -36,7 +36,7 @@ use crate::tasks::named_network;
 /// State of the plan in a running node.
 pub(super) struct Driver {
     pub(super) host: Arc<CommitteeHost>,
-    reader: Arc<ChainReader>,
+    pub(super) reader: Arc<ChainReader>,
     file: StateFile<Option<Plan>>,
     /// Whether `plan` is known to match the file.
     is_loaded: bool,
@@ -238,7 +238,7 @@ impl Driver {
 
         self.question = self.question_for(plan, &facts);
         let (chain, own_seat) = match &self.question {
-            Some(question) => self.reader.answer(question, plan.invitation.is_some()),
+            Some(question) => self.reader.answer(question),
             None => (ChainRead::Unusable(text!("ssv.otherNetwork")), None),
         };
         Ok(Facts { chain, own_seat, ..facts })
@@ -307,7 +307,7 @@ impl Driver {
             None => self.keys.as_ref().map(|keys| WantedValidators::Of(keys.file.clone())),
         };
         Some(Question {
-            client: settings.execution_client(),
+            client: settings.log_client(),
             query: Query {
                 network,
                 owner: plan.owner,
@@ -316,6 +316,7 @@ impl Driver {
                 validators,
             },
             own_account: if facts.own_key == OwnKey::Missing { None } else { plan.own_account },
+            is_friend: plan.invitation.is_some(),
             pause: pause(network, plan.milestone),
         })
     }

@@ -34,6 +34,8 @@ pub(super) struct Question {
     pub(super) query: Query,
     /// The account that this node's operator should be registered to. `None` skips that check.
     pub(super) own_account: Option<ExecutionAddress>,
+    /// Whether this node has joined the plan by invitation.
+    pub(super) is_friend: bool,
     /// Time until the next read.
     pub(super) pause: Duration,
 }
@@ -136,7 +138,7 @@ impl ChainReader {
     pub(super) async fn renew_if_stale(&self, questions: watch::Receiver<Option<Question>>) {
         let is_stale = || {
             let question = questions.borrow().clone();
-            question.is_some_and(|it| matches!(self.answer(&it, false).0, ChainRead::Stale))
+            question.is_some_and(|it| matches!(self.answer(&it).0, ChainRead::Stale))
         };
         if is_stale() {
             // The read that's in progress may already answer it.
@@ -163,11 +165,7 @@ impl ChainReader {
 
     /// Returns the chain's state and that of this node's operator, as far as the latest answer
     /// still applies to `question`.
-    pub(super) fn answer(
-        &self,
-        question: &Question,
-        is_friend: bool,
-    ) -> (ChainRead, Option<SeatStanding>) {
+    pub(super) fn answer(&self, question: &Question) -> (ChainRead, Option<SeatStanding>) {
         if question.client.is_none() {
             return (ChainRead::Unusable(text!("checklist.clients.events")), None);
         }
@@ -182,7 +180,7 @@ impl ChainReader {
         let mut asked = answer.question.query.clone();
         // For a friend, a change of operators doesn't make the answer stale. The other operators
         // are only displayed, and the owner can name new ones at any time.
-        if is_friend {
+        if question.is_friend {
             asked.operators.clone_from(&question.query.operators);
         }
         let chain = match &answer.chain {

@@ -22,11 +22,14 @@ use hearth_api::ssv_changes::{MAX_PAYMENT_DAYS, SsvChange, SsvPrepared};
 use hearth_api::text::plain;
 use hearth_lobby::NAME_BYTES;
 use hearth_runtime::{absolute, run_blocking, sentence};
+use hearth_setup::forming::OldClients;
 use hearth_ssv::OperatorId;
 use hearth_ssv_dkg_client::{Carriers, ServerUrl};
 use hearth_text::text;
+use hearth_types::typed::checksum_address;
 
 use super::driver::Driver;
+use super::facts::ChainRead;
 use super::links::Link;
 use super::plan::{Attempt, Invitation, Milestone, Plan};
 use super::seats::count;
@@ -371,7 +374,14 @@ impl Driver {
             return Err(Refusal::DaysOutOfRange.into());
         }
 
-        let check = SsvTask::Check { file, coverage: SsvCoverage { days, stake_eth: None } };
+        // The plan has created these validators for the account, so they take its fee recipient,
+        // even if someone has already made a deposit.
+        let fee_recipient = match self.question.as_ref().map(|it| self.reader.answer(it).0) {
+            Some(ChainRead::Current(survey)) => Some(checksum_address(&survey.fee_recipient)),
+            _ => None,
+        };
+        let coverage = SsvCoverage { days, stake_eth: None };
+        let check = SsvTask::Check { file, coverage, fee_recipient };
         let checked = self.task(plan, check, Carriers::new()).await?.checked;
         let chain = checked.and_then(|checked| checked.chain).ok_or(Refusal::AlreadyRegistered)?;
         let transaction = chain.transaction.ok_or(Refusal::AlreadyRegistered)?;
@@ -398,6 +408,7 @@ impl Driver {
             node.settings.clone(),
             Arc::clone(&self.host.installation),
             None,
+            OldClients::new(&node.home),
         );
         tasks.perform_alone(SsvStartRequest { network: plan.terms.network.clone(), task }, carriers)
     }

@@ -215,6 +215,22 @@ async fn request_waits_for_a_new_read_if_the_operators_have_just_changed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn friends_request_waits_for_no_read_if_the_owner_names_other_operators() {
+    let world = World::new();
+    let node = world.with_keys().await;
+    let mut question = node.question.borrow().clone().unwrap();
+    question.query.operators.clear();
+    world.contract.lock().unwrap().advance_days(1);
+
+    for (is_friend, reads) in [(true, false), (false, true)] {
+        world.contract.lock().unwrap().requested.clear();
+        let questions = watch::Sender::new(Some(Question { is_friend, ..question.clone() }));
+        node.reader.renew_if_stale(questions.subscribe()).await;
+        assert_eq!(!world.contract.lock().unwrap().requested.is_empty(), reads, "{is_friend}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn client_without_old_events_opens_the_step_of_the_clients() {
     let world = World::new();
     world.contract.lock().unwrap().pruned_before = u64::MAX;

@@ -29,7 +29,8 @@ impl fmt::Display for Refusal {
             Self::InvalidAddress { error } => sentence(&error.to_string()),
             Self::InvalidDeposit { error } => sentence(&error.to_string()),
             Self::NeedsNonce => text!("ssv.needsNonce"),
-            Self::StopUnconfirmed => text!("ssv.confirmStopped"),
+            Self::KeystoresClosed => text!("ssv.handover.closed"),
+            Self::SplitUnplanned => text!("ssv.handover.unplanned"),
             Self::DaysOutOfRange => sentence(&ChangeRefusal::DaysOutOfRange.to_string()),
 
             Self::InvalidServer { operator, error } => {

@@ -8,7 +8,7 @@ use hearth_types::OwnerAddress;
 
 use super::failure::Failure;
 use super::worker::Worker;
-use crate::commands::{ChangeOrder, Subject, prepare_change};
+use crate::commands::{ChangeOrder, Subject, check_client, prepare_change};
 
 impl Worker {
     /// Prepares the transaction for `change`. Unless it's only a preview, this also turns on the
@@ -21,7 +21,7 @@ impl Worker {
         is_preview: bool,
     ) -> Result<SsvPrepared, Failure> {
         let subject: Subject = subject.parse()?;
-        let client = self.needed_client()?;
+        let client = self.any_client()?;
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let on_wait = &|done, total| self.progress(SsvStep::Duties)(done, total);
         let order = ChangeOrder {
@@ -41,6 +41,15 @@ impl Worker {
         }
         prepared.warnings.extend(unfollowed);
         Ok(prepared)
+    }
+
+    /// The client for log scans, or else the node's own execution client. An unreachable `log-client`
+    /// must not stop an exit, a top-up or a removal.
+    fn any_client(&self) -> Result<String, Failure> {
+        self.needed_client().or_else(|failure| match self.resources.settings.execution_client() {
+            Some(own) if check_client(&own, self.network).is_ok() => Ok(own),
+            _ => Err(failure),
+        })
     }
 
     /// Turns on the alerts for the account that sends `transaction`. Returns a warning if that

@@ -1,6 +1,7 @@
 //! Converts the errors of tasks into the form that the app displays.
 
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::ssv::{SsvFailure, SsvFeeRecipient, SsvTaskKind};
 use hearth_runtime::sentence;
 use hearth_ssv_dkg_client::ClientError;
 use hearth_text::text;
@@ -17,8 +18,28 @@ use crate::splitter::SplitterError;
 #[derive(Debug)]
 pub(super) struct Failure {
     pub(super) error: UiError,
-    /// When another attempt can succeed, in Unix milliseconds, if the owner just has to wait.
-    pub(super) retry_ms: Option<u64>,
+    resolution: Option<Resolution>,
+}
+
+/// A way past a failure that the app can offer.
+#[derive(Debug)]
+enum Resolution {
+    /// Another attempt can succeed from this time on.
+    Wait(UnixMillis),
+    FeeRecipient(Box<SsvFeeRecipient>),
+}
+
+impl Failure {
+    pub(super) fn of_task(self, task: SsvTaskKind) -> SsvFailure {
+        let failure = SsvFailure { task, error: self.error, retry_ms: None, fee_recipient: None };
+        match self.resolution {
+            Some(Resolution::Wait(ready)) => SsvFailure { retry_ms: Some(ready.get()), ..failure },
+            Some(Resolution::FeeRecipient(account)) => {
+                SsvFailure { fee_recipient: Some(account), ..failure }
+            }
+            None => failure,
+        }
+    }
 }
 
 fn explained(code: ErrorCode, explanation: Explanation) -> UiError {
@@ -36,7 +57,7 @@ fn explained_as(usual: UiError, explanation: Explanation) -> UiError {
 
 impl From<UiError> for Failure {
     fn from(error: UiError) -> Self {
-        Self { error, retry_ms: None }
+        Self { error, resolution: None }
     }
 }
 
@@ -61,8 +82,8 @@ impl From<SplitterError> for Failure {
                 ..explained(ErrorCode::Unreadable, explanation)
             },
             SplitterError::Keystores(_) => explained(ErrorCode::Unreadable, explanation),
-            SplitterError::Shares(_) => explained(ErrorCode::FileRefused, explanation),
-            SplitterError::Process(_) | SplitterError::Interrupted => {
+            SplitterError::Output(_) => explained(ErrorCode::FileRefused, explanation),
+            SplitterError::NotRemoved | SplitterError::Process(_) | SplitterError::Interrupted => {
                 explained(ErrorCode::Internal, explanation)
             }
         })
@@ -94,8 +115,11 @@ impl From<ClientError> for Failure {
 impl From<ChainError> for Failure {
     fn from(error: ChainError) -> Self {
         let told = explained(ErrorCode::NotReady, error.explain());
-        let retry_ms = match &error {
-            ChainError::Start(refusal) => refusal.retry_time().map(UnixMillis::get),
+        let resolution = match &error {
+            ChainError::Start(refusal) => refusal.retry_time().map(Resolution::Wait),
+            ChainError::FeeRecipient(refusal) => {
+                Some(Resolution::FeeRecipient(Box::new((*refusal).into())))
+            }
             _ => None,
         };
         // The usual remedies for these two mention command-line options, which the app doesn't
@@ -105,17 +129,17 @@ impl From<ChainError> for Failure {
             ChainError::Refused(ContractRefusal::ClusterChanged) => text!("ssv.changed"),
             _ => told.remedy,
         };
-        Self { error: UiError { remedy, ..told }, retry_ms }
+        Self { error: UiError { remedy, ..told }, resolution }
     }
 }
 
 impl From<HandoverError> for Failure {
     fn from(error: HandoverError) -> Self {
-        let retry_ms = match &error {
-            HandoverError::Signed { ready, .. } => Some(ready.get()),
+        let resolution = match &error {
+            HandoverError::Signed { ready, .. } => Some(Resolution::Wait(*ready)),
             _ => None,
         };
-        Self { error: explained(ErrorCode::NotReady, error.explain()), retry_ms }
+        Self { error: explained(ErrorCode::NotReady, error.explain()), resolution }
     }
 }
 

@@ -1,29 +1,25 @@
-//! Tasks that make key shares: a key ceremony with the operators, or splitting existing keys.
-
-use std::path::PathBuf;
+//! The task that makes key shares in a key ceremony with the operators, and the terms of new key
+//! shares.
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{
-    SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvShares, SsvStep, SsvTerms, SsvValidator,
+    SsvCeremony, SsvCeremonyFiles, SsvMade, SsvShares, SsvStep, SsvTerms, SsvValidator,
 };
 use hearth_beacon::block_on;
-use hearth_cluster::removal_warning;
 use hearth_home::clock;
 use hearth_runtime::absolute;
 use hearth_ssv_dkg_client::Connections;
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress};
-use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce};
 
 use super::failure::Failure;
 use super::worker::{Worker, numbers};
 use crate::commands::{
-    EarlierHistory, Handover, KeyShares, NewDeposit, Operators, Registration, SsvError, Terms,
-    check_handover, check_output, check_terms, folder_of_all, look_up, parse_operators,
-    save_ceremony,
+    KeyShares, NewDeposit, Operators, Registration, SsvError, Terms, check_terms, folder_of_all,
+    look_up, parse_operators, save_ceremony,
 };
 use crate::refusal::Refusal;
-use crate::splitter::KeySplitter;
 
 /// The most validators that one task creates. Their ceremonies run one after another, and each
 /// takes half a minute.
@@ -46,7 +42,11 @@ impl Worker {
         let deposit = self.deposit(ceremony)?;
         deposit.check_new()?;
         let registration = self.registration(terms)?;
-        self.check_terms(&registration, &[])?;
+        // Without an execution client, the registration is the first to compare the terms.
+        if let Some(client) = self.client()? {
+            let mut progress = self.progress(SsvStep::Chain);
+            check_terms(&registration, &[], self.source(&client), &mut progress)?;
+        }
 
         // Each validator is registered with a nonce of its own.
         let Registration { operators, owner, first_nonce } = registration;
@@ -89,70 +89,14 @@ impl Worker {
                 deposit: path("deposit_data.json"),
             }),
             shares: describe(created.iter().map(|validator| &validator.key_shares)),
-            warnings,
-        })
-    }
-
-    /// Splits existing validator keys into key shares, after checking that the validators have
-    /// stopped signing elsewhere.
-    pub(super) fn split(&self, terms: &SsvTerms, keys: &SsvKeys) -> Result<SsvMade, Failure> {
-        let SsvKeys {
-            keystores,
-            validators,
-            password,
-            history,
-            ran_in_ssv_network,
-            file,
-            confirmed,
-        } = keys;
-        if !confirmed {
-            return Err(Refusal::StopUnconfirmed.into());
-        }
-
-        let keystores = absolute(keystores)?;
-        let output = absolute(file)?;
-        let history = history.as_deref().map(absolute).transpose()?;
-        check_output(&output)?;
-        let registration = self.registration(terms)?;
-
-        let typed = Some(password).filter(|password| !password.reveal().is_empty());
-        let mut progress = self.progress(SsvStep::Keystores);
-        let program = self.resources.program.as_deref();
-        let chosen = validators.as_deref().unwrap_or_default();
-        let (splitter, opened) =
-            KeySplitter::open(program, &keystores, chosen, typed, &output, &mut progress)?;
-        self.check_terms(&registration, &opened.validators)?;
-
-        // Creating the callback is what shows the step. This step reports no further progress.
-        drop(self.progress(SsvStep::Duties));
-        let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
-        let handover = Handover {
-            home: &self.resources.home,
-            history: earlier_history(history.as_slice(), *ran_in_ssv_network),
-            beacon_nodes: &beacon_nodes,
-            network: self.network,
-        };
-        let protection = check_handover(&opened.validators, handover)?;
-
-        let mut progress = self.progress(SsvStep::Encryption);
-        let made = splitter.split(&registration, &mut progress)?;
-        let send_history = hearth_text::joined([protection, handover.history.advice()]);
-        let not_split = |file: String| text!("ssv.notSplit", reason = file);
-
-        let mut warnings = vec![removal_warning(&keystores, &opened.validators)];
-        warnings.extend(opened.warnings);
-        warnings.extend(opened.left_out.into_iter().map(not_split).chain(send_history));
-        Ok(SsvMade {
-            file: output.display().to_string(),
-            ceremony: None,
-            shares: describe(made.validators()),
+            fee_recipient: None,
             warnings,
         })
     }
 
     /// Resolves the operators, owner and nonce for new key shares. Operator keys and a nonce that
     /// the owner didn't enter are looked up on the chain.
-    fn registration(&self, terms: &SsvTerms) -> Result<Registration, Failure> {
+    pub(super) fn registration(&self, terms: &SsvTerms) -> Result<Registration, Failure> {
         let chain_id = self.network.chain_id;
         let account = PayeeAddress::on_chain(&terms.owner, chain_id)?.owned_on(chain_id)?;
         let owner = OwnerAddress::new(account).ok_or(AddressError::Zero)?;
@@ -175,19 +119,10 @@ impl Worker {
         Ok(Registration { operators, owner, first_nonce })
     }
 
-    /// Compares the terms of new key shares with the chain, if there is an execution client.
-    fn check_terms(
-        &self,
-        terms: &Registration,
-        validators: &[ValidatorPubkey],
-    ) -> Result<(), Failure> {
-        let Some(client) = self.client()? else { return Ok(()) };
-        Ok(check_terms(
-            terms,
-            validators,
-            self.source(&client),
-            &mut self.progress(SsvStep::Chain),
-        )?)
+    /// Parses a fee recipient that the owner has confirmed.
+    pub(super) fn fee_recipient(&self, typed: &str) -> Result<ExecutionAddress, Failure> {
+        let chain_id = self.network.chain_id;
+        Ok(PayeeAddress::on_chain(typed, chain_id)?.owned_on(chain_id)?)
     }
 
     fn deposit(&self, ceremony: &SsvCeremony) -> Result<NewDeposit, Failure> {
@@ -201,16 +136,6 @@ impl Worker {
             amount_eth: *amount_eth,
             network: self.genesis,
         })
-    }
-}
-
-/// Selects the signing history from before the split. A file takes precedence over the owner's
-/// statement that SSV operators hold the history.
-fn earlier_history(paths: &[PathBuf], ran_in_ssv_network: Option<bool>) -> EarlierHistory<'_> {
-    match (paths, ran_in_ssv_network) {
-        ([], Some(true)) => EarlierHistory::WithOperators,
-        ([], _) => EarlierHistory::Missing,
-        (paths, _) => EarlierHistory::Files(paths),
     }
 }
 
@@ -228,19 +153,5 @@ pub(super) fn describe<'a>(shares: impl IntoIterator<Item = &'a KeyShares>) -> S
         operators: numbers(operators.ids()),
         needed: u8::try_from(operators.threshold().count()).unwrap_or(u8::MAX),
         validators: shares.iter().map(validator).collect(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn signing_history_may_be_missing_only_if_the_validators_ran_in_ssv_network() {
-        let file = &[PathBuf::from("history.json")];
-        assert!(matches!(earlier_history(file, Some(true)), EarlierHistory::Files(_)));
-        assert!(matches!(earlier_history(&[], Some(true)), EarlierHistory::WithOperators));
-        assert!(matches!(earlier_history(&[], Some(false)), EarlierHistory::Missing));
-        assert!(matches!(earlier_history(&[], None), EarlierHistory::Missing));
     }
 }

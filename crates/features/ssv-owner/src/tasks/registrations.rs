@@ -14,15 +14,20 @@ use super::failure::Failure;
 use super::key_shares::describe;
 use super::worker::{Worker, count, numbers};
 use crate::commands::{
-    ChainState, ClusterReport, Coverage, Currency, DepositDue, DoppelgangerSources, StakeSources,
-    Subject, USUAL_DAYS, ValidatorDuties, check_for_web_app, ether, latest_duties,
-    plan_registration, read_keyshares, short_ether, status,
+    ChainState, ClusterReport, Currency, DepositDue, DoppelgangerSources, RegistrationOrder,
+    Subject, USUAL_DAYS, ValidatorDuties, ether, latest_duties, plan_registration, read_keyshares,
+    short_ether, status,
 };
 
 impl Worker {
     /// Checks a key shares file right before its registration, and prepares the transaction.
-    /// Without an execution client, only the doppelganger check runs.
-    pub(super) fn check(&self, file: &str, coverage: SsvCoverage) -> Result<SsvChecked, Failure> {
+    pub(super) fn check(
+        &self,
+        file: &str,
+        coverage: SsvCoverage,
+        fee_recipient: Option<&str>,
+    ) -> Result<SsvChecked, Failure> {
+        let fee_recipient = fee_recipient.map(|typed| self.fee_recipient(typed)).transpose()?;
         let path = absolute(file)?;
         let content = read_keyshares(&path)?;
         let file = path.display().to_string();
@@ -36,35 +41,21 @@ impl Worker {
             on_wait,
         };
 
-        let Some(client) = self.client()? else {
-            // Creating the callback is what shows the step.
-            drop(self.progress(SsvStep::Duties));
-            let clearance =
-                check_for_web_app(&content, signers, self.network).map_err(|error| {
-                    let mut failure = Failure::from(error);
-                    failure.error.remedy =
-                        text!("ssv.clearance.mayBeRegistered", remedy = failure.error.remedy);
-                    failure
-                })?;
-            return Ok(SsvChecked {
-                file,
-                shares,
-                remaining: 0,
-                chain: None,
-                warning: clearance.warning(),
-            });
+        let SsvCoverage { days, stake_eth } = coverage;
+        let order = RegistrationOrder {
+            file: &content,
+            path: Some(&path),
+            stake_eth,
+            fee_recipient,
+            signers,
         };
-
-        let SsvCoverage { days, stake_eth: entered } = coverage;
-        let stake = StakeSources { entered, beacon_nodes: &beacon_nodes, keyshares: Some(&path) };
-        let source = self.source(&client);
+        let client = self.needed_client()?;
         let mut progress = self.progress(SsvStep::Chain);
-        let plan =
-            plan_registration(&content, Coverage { days, stake }, signers, source, &mut progress)?;
+        let plan = plan_registration(order, days, self.source(&client), &mut progress)?;
         let Some(plan) = plan else {
             // All validators in the file are already registered.
             let shares = SsvShares { validators: Vec::new(), ..shares };
-            return Ok(SsvChecked { file, shares, remaining: 0, chain: None, warning: None });
+            return Ok(SsvChecked { file, shares, remaining: 0, chain: None });
         };
 
         // Build the confirmation for the owner. `follow_sender` also turns on the account's alerts.
@@ -96,7 +87,7 @@ impl Worker {
         };
         let shares = describe(&plan.validators);
         let remaining = count(plan.remaining);
-        Ok(SsvChecked { file, shares, remaining, chain: Some(chain), warning: None })
+        Ok(SsvChecked { file, shares, remaining, chain: Some(chain) })
     }
 
     /// Reads the state of registered validators, and their latest duties.

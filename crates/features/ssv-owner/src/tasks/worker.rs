@@ -1,19 +1,15 @@
 //! The thread that runs a task: its resources, its progress reports, and the chain queries that all
 //! tasks share.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
-
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::ssv::{SsvFailure, SsvStep, SsvTask};
+use hearth_api::ssv::{SsvStep, SsvTask};
 use hearth_ssv::OperatorId;
 use hearth_ssv_dkg_client::Carriers;
 use hearth_text::text;
 use hearth_types::{ForkVersion, SsvNetwork};
 
 use super::failure::Failure;
-use super::{Done, Resources, State, kind_of, lock};
+use super::{Done, Resources, RunningTask};
 use crate::commands::{ChainSource, check_client};
 
 pub(super) struct Worker {
@@ -23,8 +19,7 @@ pub(super) struct Worker {
     pub(super) network: SsvNetwork,
     /// Deliver key ceremony requests to the operators that have no server.
     pub(super) carriers: Carriers,
-    state: Arc<Mutex<State>>,
-    stop: Arc<AtomicBool>,
+    task: RunningTask,
 }
 
 impl Worker {
@@ -32,30 +27,14 @@ impl Worker {
         resources: Resources,
         genesis: ForkVersion,
         network: SsvNetwork,
-        state: Arc<Mutex<State>>,
-        stop: Arc<AtomicBool>,
+        task: RunningTask,
     ) -> Self {
-        Self { resources, genesis, network, carriers: Carriers::new(), state, stop }
+        Self { resources, genesis, network, carriers: Carriers::new(), task }
     }
 
-    /// Runs a task, and stores its result. If the task fails after it was asked to stop, no failure
-    /// is stored.
+    /// Runs a task, and stores its result.
     pub(super) fn run(&self, task: SsvTask) {
-        let kind = kind_of(&task);
-        let outcome = catch_unwind(AssertUnwindSafe(|| self.perform(task)));
-        let outcome =
-            outcome.unwrap_or_else(|_| Err(UiError::new(ErrorCode::Internal, None).into()));
-
-        let mut state = lock(&self.state);
-        state.reply.running = None;
-        match outcome {
-            Ok(done) => state.finish(done),
-            Err(_) if self.stop.load(Ordering::Relaxed) => {}
-            Err(Failure { error, retry_ms }) => {
-                tracing::info!(reason = error.message, "task for SSV Network failed");
-                state.reply.failed = Some(SsvFailure { task: kind, error, retry_ms });
-            }
-        }
+        self.task.run(|| self.perform(task));
     }
 
     fn perform(&self, task: SsvTask) -> Result<Done, Failure> {
@@ -70,8 +49,13 @@ impl Worker {
             SsvTask::Create { registration, ceremony } => {
                 Done::Made(self.create(&registration, &ceremony)?)
             }
-            SsvTask::Split { registration, keys } => Done::Made(self.split(&registration, &keys)?),
-            SsvTask::Check { file, coverage } => Done::Checked(self.check(&file, coverage)?),
+            SsvTask::PlanSplit { registration, fee_recipient } => {
+                self.plan_split(&registration, &fee_recipient).map(|()| Done::Keys)?
+            }
+            SsvTask::Split { history, file } => Done::Made(self.split(history.as_deref(), &file)?),
+            SsvTask::Check { file, coverage, fee_recipient } => {
+                Done::Checked(self.check(&file, coverage, fee_recipient.as_deref())?)
+            }
             SsvTask::Watch { subject } => Done::Watched(self.watch(&subject)?),
             SsvTask::Prepare { subject, operators, change, preview } => {
                 Done::Prepared(self.prepare(&subject, &operators, &change, preview)?)
@@ -79,26 +63,14 @@ impl Worker {
         })
     }
 
-    /// Shows `step` as the current step right away, and returns a callback for its progress. The
-    /// callback returns whether to continue.
+    /// See [`RunningTask::progress`].
     pub(super) fn progress(&self, step: SsvStep) -> impl FnMut(u64, u64) -> bool + Send {
-        let state = Arc::clone(&self.state);
-        let stop = Arc::clone(&self.stop);
-        let report = move |done: u64, total: u64| {
-            if let Some(running) = &mut lock(&state).reply.running {
-                running.step = step;
-                running.done = done;
-                running.total = total;
-            }
-            !stop.load(Ordering::Relaxed)
-        };
-        let _begun = report(0, 0);
-        report
+        self.task.progress(step)
     }
 
-    /// URL of the execution client, if the node has one. Fails if it follows another chain.
+    /// URL of the execution client for log scans, if the node has one. Fails if it follows another chain.
     pub(super) fn client(&self) -> Result<Option<String>, Failure> {
-        let client = self.resources.settings.execution_client();
+        let client = self.resources.settings.log_client();
         if let Some(url) = &client {
             check_client(url, self.network)?;
         }

@@ -8,18 +8,18 @@ use hearth_home::{Installation, clock};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Behavior, Server, SharedChain};
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, ChangeOrder, DoppelgangerSources, KeysharesFile, RegistrationPlan,
-    Subject, WaitProgress, check_before_registration, plan_registration, prepare_change,
+    ChainError, ChainSource, ChangeOrder, DoppelgangerSources, KeysharesFile, RegistrationOrder,
+    RegistrationPlan, Subject, WaitProgress, check_before_registration, plan_registration,
+    prepare_change,
 };
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis,
-    ValidatorIndex, ValidatorPubkey,
+    ChainSpec, ContractCall, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, Root,
+    ScheduledFork, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-use crate::entered;
-use crate::ssv_world::beacon::{Rewards, serve_active};
+use crate::ssv_world::beacon::{self, Rewards, serve_active};
 use crate::ssv_world::{Contract, owner, serve, split};
 
 #[test]
@@ -37,9 +37,7 @@ fn validator_whose_old_client_still_attests_gets_no_registration() {
     }
 
     let stopped = [serve_active(&[world.key(1)], Rewards::Missed)];
-    for warnings in world.register(&stopped).map(Result::unwrap) {
-        assert!(!warnings.contains(UNCHECKED), "{warnings}");
-    }
+    world.register(&stopped).into_iter().for_each(Result::unwrap);
 }
 
 #[test]
@@ -47,9 +45,7 @@ fn registered_validators_may_attest_while_the_others_are_registered() {
     let world = World::new();
     let first = [serve_active(&[world.key(0)], Rewards::Attested)];
     world.contract.lock().unwrap().add_funded(&world.file.validators()[0]);
-    for warnings in world.register(&first).map(Result::unwrap) {
-        assert!(!warnings.contains(UNCHECKED), "{warnings}");
-    }
+    world.register(&first).into_iter().for_each(Result::unwrap);
 }
 
 #[test]
@@ -64,16 +60,48 @@ fn active_validator_is_refused_if_no_beacon_node_shows_its_blocks_or_its_rewards
     }
 }
 
+// Shows: ssv-unknown-refuses
 #[test]
-fn without_a_beacon_node_a_registration_warns_and_a_reactivation_is_refused() {
+fn without_a_beacon_node_a_registration_and_a_reactivation_are_refused() {
     let world = World::new();
-    for warnings in world.register(&[]).map(Result::unwrap) {
-        assert!(warnings.contains(UNCHECKED), "{warnings}");
+    let [checked, planned] = world.register(&[]).map(Result::unwrap_err);
+    world.liquidate();
+    for refusal in [checked, planned, world.reactivate(&[]).unwrap_err()] {
+        assert!(refusal.to_string().contains("no beacon node is responding"), "{refusal}");
+    }
+}
+
+// Shows: ssv-fee-recipient
+#[test]
+fn validator_with_a_deposit_is_registered_only_once_its_account_pays_the_confirmed_address() {
+    let pool = ExecutionAddress::new([7; 20]);
+    let mut world = World::new();
+    let active = [serve_active(&[world.key(1)], Rewards::Missed)];
+    let queued = [beacon::serve(&[], &[(world.key(1), 32)])];
+
+    world.fee_recipient = None;
+    world.register(&[beacon::serve(&[], &[])]).into_iter().for_each(Result::unwrap);
+    for confirmed in [None, Some(pool)] {
+        world.fee_recipient = confirmed;
+        for refusal in [&active, &queued].into_iter().flat_map(|nodes| world.register(nodes)) {
+            assert!(
+                matches!(&refusal, Err(ChainError::FeeRecipient(it)) if it.confirmed == confirmed),
+                "{refusal:?}"
+            );
+        }
     }
 
-    world.liquidate();
-    let refusal = world.reactivate(&[]).unwrap_err();
-    assert!(refusal.to_string().contains("no beacon node is responding"), "{refusal}");
+    // The account has no validator yet.
+    let change = SsvChange::FeeRecipient { address: pool.to_string() };
+    let transaction = world.prepare(&change, &active).unwrap().transaction;
+    let call = ContractCall {
+        from: Some(*owner().account()),
+        to: transaction.to.parse().unwrap(),
+        value_wei: transaction.value_wei,
+        data: hex::decode(&transaction.data()[2..]).unwrap(),
+    };
+    world.contract.lock().unwrap().send(&call).unwrap();
+    world.register(&active).into_iter().for_each(Result::unwrap);
 }
 
 #[test]
@@ -89,10 +117,10 @@ fn liquidated_validator_is_reactivated_only_while_it_is_silent() {
 }
 
 #[test]
-fn clusters_of_this_computer_are_checked_without_a_beacon_node() {
+fn clusters_of_this_computer_are_checked_even_for_validators_without_a_deposit() {
     let world = World::new();
     std::fs::write(world.folder.path().join("clusters"), "not a folder").unwrap();
-    let [checked, planned] = world.register(&[]).map(Result::unwrap_err);
+    let [checked, planned] = world.register(&[beacon::serve(&[], &[])]).map(Result::unwrap_err);
     world.liquidate();
     for refusal in [checked, planned, world.reactivate(&[]).unwrap_err()] {
         assert!(refusal.to_string().contains("may already have a key share"), "{refusal}");
@@ -226,8 +254,6 @@ impl SimulatedBeacon {
     }
 }
 
-const UNCHECKED: &str = "hasn't checked whether another client is signing";
-
 /// An owner with the key shares of two validators.
 struct World {
     folder: TempDir,
@@ -235,6 +261,8 @@ struct World {
     contract: Arc<Mutex<Contract>>,
     url: String,
     file: KeysharesFile,
+    /// The address that the owner confirms.
+    fee_recipient: Option<ExecutionAddress>,
 }
 
 impl World {
@@ -244,7 +272,7 @@ impl World {
         let contract = Arc::new(Mutex::new(Contract::new()));
         let url = serve(&contract);
         let file = split(folder.path(), "keyshares.json", (2, 0));
-        Self { folder, installation, contract, url, file }
+        Self { folder, installation, contract, url, file, fee_recipient: Some(*owner().account()) }
     }
 
     fn key(&self, position: usize) -> ValidatorPubkey {
@@ -255,20 +283,26 @@ impl World {
         ChainSource { execution_client: &self.url, installation: &self.installation, private: None }
     }
 
-    /// Warnings of the check, and of the transaction.
-    fn register(&self, beacon_nodes: &[String]) -> [Result<String, ChainError>; 2] {
-        let signers =
-            DoppelgangerSources { home: self.folder.path(), beacon_nodes, on_wait: &|_, _| true };
-        let checked =
-            check_before_registration(&self.file, signers, self.source(), &mut |_, _| true);
-        let planned =
-            plan_registration(&self.file, entered(30, 32), signers, self.source(), &mut |_, _| {
-                true
-            });
-        [
-            checked.map(|(_, clearance)| clearance.warning().unwrap_or_default()),
-            planned.map(|plan| plan.unwrap().warnings().join(" ")),
-        ]
+    fn order<'a>(
+        &'a self,
+        beacon_nodes: &'a [String],
+        on_wait: WaitProgress<'a>,
+    ) -> RegistrationOrder<'a> {
+        RegistrationOrder {
+            file: &self.file,
+            path: None,
+            stake_eth: Some(32),
+            fee_recipient: self.fee_recipient,
+            signers: DoppelgangerSources { home: self.folder.path(), beacon_nodes, on_wait },
+        }
+    }
+
+    /// Results of the check, and of preparing the transaction.
+    fn register(&self, beacon_nodes: &[String]) -> [Result<(), ChainError>; 2] {
+        let order = self.order(beacon_nodes, &|_, _| true);
+        let checked = check_before_registration(order, self.source(), &mut |_, _| true);
+        let planned = plan_registration(order, 30, self.source(), &mut |_, _| true);
+        [checked.map(drop), planned.map(|plan| assert!(plan.is_some()))]
     }
 
     fn plan(
@@ -276,12 +310,8 @@ impl World {
         beacon: &SimulatedBeacon,
         on_wait: WaitProgress<'_>,
     ) -> Result<RegistrationPlan, ChainError> {
-        let signers = DoppelgangerSources {
-            home: self.folder.path(),
-            beacon_nodes: &[beacon.server.url()],
-            on_wait,
-        };
-        plan_registration(&self.file, entered(30, 32), signers, self.source(), &mut |_, _| true)
+        let beacon_nodes = [beacon.server.url()];
+        plan_registration(self.order(&beacon_nodes, on_wait), 30, self.source(), &mut |_, _| true)
             .map(Option::unwrap)
     }
 
@@ -291,7 +321,14 @@ impl World {
     }
 
     fn reactivate(&self, beacon_nodes: &[String]) -> Result<SsvPrepared, ChainError> {
-        let change = &SsvChange::Reactivate { days: 90 };
+        self.prepare(&SsvChange::Reactivate { days: 90 }, beacon_nodes)
+    }
+
+    fn prepare(
+        &self,
+        change: &SsvChange,
+        beacon_nodes: &[String],
+    ) -> Result<SsvPrepared, ChainError> {
         let home = self.folder.path();
         let order = ChangeOrder {
             subject: Subject::Owner(owner()),

@@ -13,7 +13,7 @@ mod ssv_world;
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 
 use hearth_beacon::block_on;
 use hearth_home::Installation;
@@ -21,26 +21,25 @@ use hearth_ssv::contract::{
     ContractRefusal, Contracts, FollowError, OwnerAction, RegistrationProblem, SsvClusterId,
 };
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, Coverage, Currency, DoppelgangerSources, FollowedOperator, KeyShares,
-    KeysharesFile, Operators, StakeSources, StatusReport, Subject, check_on_chain, follow, look_up,
-    operators, plan_registration, ssv_network, status,
+    ChainError, ChainSource, Currency, DoppelgangerSources, FollowedOperator, KeyShares,
+    KeysharesFile, Operators, RegistrationOrder, StatusReport, Subject, check_on_chain, follow,
+    look_up, operators, plan_registration, ssv_network, status,
 };
 use hearth_ssv_registry::{Pace, Part, Reader, Registry, RegistryError, Source};
 use hearth_types::{ForkVersion, OwnerNonce};
 use ssv_world::logs::network;
 use ssv_world::{BLOCKS_A_DAY, Contract, FEE, IDS, THRESHOLD_BLOCKS, beacon, owner, serve, split};
 
-fn entered(days: u32, eth: u32) -> Coverage<'static> {
-    Coverage { days, stake: StakeSources { entered: Some(eth), ..StakeSources::default() } }
-}
-
-/// A computer without a node and without beacon nodes.
-fn no_signers() -> DoppelgangerSources<'static> {
-    DoppelgangerSources {
+/// The order for new validators with this stake, on a computer without a node. Its beacon node
+/// shows no deposit.
+fn entered(file: &KeysharesFile, eth: u32) -> RegistrationOrder<'_> {
+    static BEACON_NODES: LazyLock<[String; 1]> = LazyLock::new(|| [beacon::serve(&[], &[])]);
+    let signers = DoppelgangerSources {
         home: Path::new("no such data folder"),
-        beacon_nodes: &[],
+        beacon_nodes: &*BEACON_NODES,
         on_wait: &|_, _| true,
-    }
+    };
+    RegistrationOrder { file, path: None, stake_eth: Some(eth), fee_recipient: None, signers }
 }
 
 /// Fees of five parties for 180 days and for the collateral.
@@ -55,35 +54,38 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
-    let plan = |file: &KeysharesFile, coverage: Coverage<'_>| {
-        plan_registration(file, coverage, no_signers(), source, &mut |_, _| true).unwrap().unwrap()
+    let plan = |order: RegistrationOrder<'_>| {
+        plan_registration(order, 180, source, &mut |_, _| true).unwrap().unwrap()
     };
     let both = split(folder.path(), "keyshares.json", (2, 0));
     let [first, second] =
         [0, 1].map(|at| KeysharesFile::new(vec![both.validators()[at].clone()]).unwrap());
     let [large, small] = [0, 1].map(|at| both.validators()[at].validator());
-    let sent = plan(&first, entered(180, 2048)).transaction;
+    let sent = plan(entered(&first, 2048)).transaction;
     assert_eq!(sent.value_wei.get(), cost_of(2048));
     contract.lock().unwrap().send(&sent).unwrap();
 
-    let rest = plan(&both, entered(180, 2048));
+    let rest = plan(entered(&both, 2048));
     assert_eq!(
         (rest.validators.len(), rest.stake.total, rest.transaction.value_wei.get()),
         (1, 4096, cost_of(2048))
     );
-    assert!(
-        matches!(&rest.stake.warnings[..], [only] if only.starts_with("No beacon node has confirmed"))
-    );
-    let blind = plan(&second, entered(180, 32)).stake;
+    assert_eq!(rest.stake.warnings, [""; 0]);
+    let blind = plan(entered(&second, 32)).stake;
     assert_eq!(
         (blind.total, blind.warnings.len()),
-        (64, 2),
+        (64, 1),
         "nothing shows the stake of the first"
     );
 
     let beacon_nodes = [beacon::serve(&[(large, 2000)], &[(large, 48), (small, 1), (small, 63)])];
-    let stake = StakeSources { beacon_nodes: &beacon_nodes, ..StakeSources::default() };
-    let next = plan(&second, Coverage { days: 180, stake });
+    let order = entered(&second, 32);
+    let next = plan(RegistrationOrder {
+        stake_eth: None,
+        fee_recipient: Some(*owner().account()),
+        signers: DoppelgangerSources { beacon_nodes: &beacon_nodes, ..order.signers },
+        ..order
+    });
     assert_eq!(
         (next.stake.added, next.stake.total, next.transaction.value_wei.get()),
         (64, 2112, cost_of(64))
@@ -114,9 +116,8 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let url = serve(&contract);
     let installation = Installation::at(folder.path().join("another state"));
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
-    let low = plan_registration(&first, entered(180, 32), no_signers(), source, &mut |_, _| true)
-        .unwrap()
-        .unwrap();
+    let low =
+        plan_registration(entered(&first, 32), 180, source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&low.transaction).unwrap();
     let report =
         status(Subject::Validator(large), &beacon_nodes, source, &mut |_, _| true).unwrap();
@@ -147,18 +148,12 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let file = split(folder.path(), "keyshares.json", (2, 0));
     let checked = check_on_chain(&file, source, &mut |_, _| true).unwrap();
     assert_eq!((checked.registered, checked.missing.len()), (0, 2));
-    let coverage = entered(60, 32);
-    let plan = plan_registration(&file, coverage, no_signers(), source, &mut |_, _| true)
-        .unwrap()
-        .unwrap();
+    let plan =
+        plan_registration(entered(&file, 32), 60, source, &mut |_, _| true).unwrap().unwrap();
     assert_eq!((plan.chain_id, plan.validators.len(), plan.remaining), (560_048, 2, 0));
     assert_eq!((plan.transaction.to, plan.lacks_ether), (network().contract, false));
     contract.lock().unwrap().send(&plan.transaction).unwrap();
-    assert!(
-        plan_registration(&file, coverage, no_signers(), source, &mut |_, _| true)
-            .unwrap()
-            .is_none()
-    );
+    assert!(plan_registration(entered(&file, 32), 60, source, &mut |_, _| true).unwrap().is_none());
     let report = of_owner();
     assert_eq!((runway(&report), report.owner.unwrap().0), (Some(60), OwnerNonce::after(2)));
     let validator = file.validators()[1].validator();
@@ -167,9 +162,8 @@ fn validators_are_registered_followed_liquidated_and_removed() {
 
     // A second group of keys extends the same account.
     let more = split(folder.path(), "more.json", (1, 2));
-    let plan = plan_registration(&more, coverage, no_signers(), source, &mut |_, _| true)
-        .unwrap()
-        .unwrap();
+    let plan =
+        plan_registration(entered(&more, 32), 60, source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&plan.transaction).unwrap();
     assert_eq!(runway(&of_owner()), Some(60));
 
@@ -224,8 +218,7 @@ fn new_operators_get_no_registration_while_the_old_ones_may_sign() {
         contract.lock().unwrap().head = head;
         contract.lock().unwrap().finalized = finalized;
         let checked = check_on_chain(&new, source, &mut |_, _| true).err();
-        let planned =
-            plan_registration(&new, entered(30, 32), no_signers(), source, &mut |_, _| true).err();
+        let planned = plan_registration(entered(&new, 32), 30, source, &mut |_, _| true).err();
         for refusal in [checked, planned] {
             let minutes = refusal.map(|refusal| match refusal {
                 ChainError::Problem(RegistrationProblem::RecentlyRemoved { minutes, .. }) => {
@@ -245,22 +238,19 @@ fn file_that_would_be_ignored_is_not_registered() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
-    let coverage = entered(30, 32);
     let first = split(folder.path(), "a", (1, 0));
     let second = split(folder.path(), "b", (1, 0));
-    let plan = plan_registration(&first, coverage, no_signers(), source, &mut |_, _| true)
-        .unwrap()
-        .unwrap();
-    let stale = plan_registration(&second, coverage, no_signers(), source, &mut |_, _| true)
-        .unwrap()
-        .unwrap();
+    let plan =
+        plan_registration(entered(&first, 32), 30, source, &mut |_, _| true).unwrap().unwrap();
+    let stale =
+        plan_registration(entered(&second, 32), 30, source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&plan.transaction).unwrap();
     assert_eq!(
         contract.lock().unwrap().send(&stale.transaction),
         Err(ContractRefusal::ClusterChanged)
     );
     let refused =
-        plan_registration(&second, coverage, no_signers(), source, &mut |_, _| true).unwrap_err();
+        plan_registration(entered(&second, 32), 30, source, &mut |_, _| true).unwrap_err();
     assert!(
         matches!(refused, ChainError::Problem(RegistrationProblem::Nonce { number: 1, .. })),
         "{refused}"
@@ -290,7 +280,7 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
 
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
-    let plan = plan_registration(&file, entered(60, 32), no_signers(), source, &mut |_, _| true);
+    let plan = plan_registration(entered(&file, 32), 60, source, &mut |_, _| true);
     contract.lock().unwrap().send(&plan.unwrap().unwrap().transaction).unwrap();
     contract.lock().unwrap().leave(IDS[3]);
     contract.lock().unwrap().announced.insert(IDS[0], 2 * FEE);
@@ -412,8 +402,7 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         let file = split(folder.path(), "keyshares.json", (2, 0));
         let source =
             ChainSource { execution_client: &url, installation: &installation, private: None };
-        let plan =
-            plan_registration(&file, entered(60, 32), no_signers(), source, &mut |_, _| true);
+        let plan = plan_registration(entered(&file, 32), 60, source, &mut |_, _| true);
         {
             let mut contract = contract.lock().unwrap();
             contract.send(&plan.unwrap().unwrap().transaction).unwrap();

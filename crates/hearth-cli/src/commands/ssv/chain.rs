@@ -14,15 +14,14 @@ use clap::Args;
 use hearth_api::ssv::SsvOperators;
 use hearth_settings::Settings;
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, ClusterReport, Currency, DepositDue, DoppelgangerSources, Funding,
-    KeysharesFile, Operator, OperatorId, Operators, Progress, Registration, StakeSources,
-    StatusReport, Subject, USUAL_DAYS, WaitProgress, check_before_registration, check_terms,
-    copy_warnings, ether, followed_chain, look_up, missing_funds, review_operators, short_ether,
+    AccountFees, ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, Operator,
+    OperatorId, Operators, Progress, Registration, StatusReport, Subject, USUAL_DAYS, WaitProgress,
+    check_terms, copy_warnings, ether, followed_network, look_up, review_operators, short_ether,
     status,
 };
 use hearth_ssv_owner::directory::{Directory, DirectoryFile};
 use hearth_types::typed::checksum_address;
-use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
+use hearth_types::{OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey};
 
 use crate::data_folder::data_folder;
 use crate::given::path;
@@ -30,7 +29,7 @@ use crate::installation::installation;
 use crate::progress::work_in_stages;
 use crate::{invocation, output};
 
-const UNKNOWN_DECRYPTION: &str =
+pub(super) const UNKNOWN_DECRYPTION: &str =
     "Only the operators know whether they can decrypt their key shares.";
 
 /// Options for the beacon nodes that show the stake and the duties of validators.
@@ -74,13 +73,13 @@ pub(super) struct ChainArguments {
     ///
     /// The first command scans all of the network's event logs, which can take hours. Later
     /// commands pick up where it left off. Commands that require chain data default to your node's
-    /// execution client.
+    /// log-client setting, or else its execution client.
     #[arg(long = "execution-client", alias = "execution-client-rpc-endpoint", value_name = "URL")]
     execution_client_rpc_endpoint: Option<String>,
 }
 
 impl ChainArguments {
-    pub(super) fn url(&self) -> Option<&str> {
+    fn url(&self) -> Option<&str> {
         self.execution_client_rpc_endpoint.as_deref()
     }
 
@@ -105,15 +104,15 @@ impl ChainArguments {
         + Send,
     ) -> anyhow::Result<T> {
         const READING: &str = "Reading SSV Network";
-        let Settings { execution_client: of_node, ssv: settings, .. } =
-            Settings::load(&data_folder(invocation::data_dir())).unwrap_or_default();
-        let execution_client = self.url().or(of_node.as_deref()).context(
+        let settings = Settings::load(&data_folder(invocation::data_dir())).unwrap_or_default();
+        let execution_client = self.url().or(settings.client_for_logs()).context(
             "this requires chain data, but no execution client is configured. Add one, such as \
              --execution-client http://127.0.0.1:8545",
         )?;
 
         let installation = installation();
-        let private = settings.network.and_then(|network| settings.network_on(network.chain_id));
+        let private =
+            settings.ssv.network.and_then(|network| settings.ssv.network_on(network.chain_id));
         let source = ChainSource { execution_client, installation: &installation, private };
 
         let explained = Once::new();
@@ -121,7 +120,7 @@ impl ChainArguments {
             let on_wait = |seconds, total_seconds: u64| {
                 explained.call_once(|| {
                     bar.note(&format!(
-                        "Your beacon node hasn't served attestation rewards, so Hearth is watching new blocks to \
+                        "Your beacon node can't show all recent epochs, so Hearth is watching new blocks to \
                          check that no other validator client is attesting. This takes up to about {} min.",
                         total_seconds.div_ceil(60)
                     ));
@@ -133,7 +132,11 @@ impl ChainArguments {
     }
 
     pub(super) fn chain_id(&self) -> anyhow::Result<u64> {
-        self.ask(|source, _| followed_chain(source))
+        Ok(self.network()?.chain_id)
+    }
+
+    pub(super) fn network(&self) -> anyhow::Result<SsvNetwork> {
+        self.ask(|source, _| followed_network(source))
     }
 
     /// Looks up these operators on chain, with their risks and their price.
@@ -156,15 +159,12 @@ impl ChainArguments {
     }
 
     /// Checks the operators and the nonce for new key shares against the chain, and that
-    /// `validators` aren't registered yet. Does nothing without `--execution-client`.
+    /// `validators` aren't registered yet. Returns where the owner's fees go.
     pub(super) fn check_terms(
         &self,
         terms: &Registration,
         validators: &[ValidatorPubkey],
-    ) -> anyhow::Result<()> {
-        if !self.is_given() {
-            return Ok(());
-        }
+    ) -> anyhow::Result<AccountFees> {
         self.ask(|source, progress| check_terms(terms, validators, source, progress))
     }
 
@@ -182,53 +182,6 @@ impl ChainArguments {
             &self.ask(|source, progress| copy_warnings(validators, owner, source, progress))?,
         );
         Ok(())
-    }
-
-    /// Checks a keyshares file against the chain, which includes the doppelganger check and the
-    /// owner's balance. Returns a sentence that says which validators can still be registered.
-    pub(super) fn check(
-        &self,
-        file: &KeysharesFile,
-        path: &std::path::Path,
-        beacon: &BeaconArguments,
-    ) -> anyhow::Result<String> {
-        let (checked, clearance) = self.ask_and_wait(|source, progress, on_wait| {
-            let signers = DoppelgangerSources {
-                home: &beacon.data_folder(),
-                beacon_nodes: &beacon.urls(),
-                on_wait,
-            };
-            check_before_registration(file, signers, source, progress)
-        })?;
-
-        let stake = StakeSources { keyshares: Some(path), ..StakeSources::default() };
-        if let Some(amount) =
-            self.ask(|source, progress| missing_funds(file, stake, source, progress))?
-        {
-            anyhow::bail!(
-                "your SSV Network balance is too low for these validators' stake, so the operators would \
-                 stop running them. Add {amount} ETH with hearth ssv add-balance before you deposit"
-            );
-        }
-
-        let left =
-            checked.left.iter().map(|operator| format!("operator {operator} has left the network"));
-        output::warnings(&left.chain(clearance.warning()).collect::<Vec<_>>());
-
-        Ok(match (checked.registered, checked.missing.len()) {
-            (_, 0) => {
-                format!(
-                    "All of these validators are registered with these key shares.\n{UNKNOWN_DECRYPTION}"
-                )
-            }
-            (0, _) => {
-                "The operators and nonces match the contract. You can register these validators."
-                    .to_owned()
-            }
-            (registered, missing) => {
-                format!("Already registered: {registered}. You can register the other {missing}.")
-            }
-        })
     }
 }
 

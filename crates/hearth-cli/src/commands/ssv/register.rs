@@ -1,20 +1,21 @@
 //! `hearth ssv register`: prepares the transaction that registers the validators of a keyshares
-//! file in SSV's contract.
+//! file in SSV's contract. `hearth ssv check` runs the same checks.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{anyhow, bail};
 use clap::{Args, value_parser};
 use hearth_api::wallet::WalletResult;
 use hearth_ssv_owner::commands::{
-    ChainError, Coverage, DoppelgangerSources, KeyShares, RegistrationPlan, StakeSources,
-    USUAL_DAYS, check_output, plan_registration, read_keyshares,
+    ChainError, ChainSource, DoppelgangerSources, FeeRecipientRefusal, KeyShares, KeysharesFile,
+    Progress, RegistrationOrder, RegistrationPlan, StakeSources, USUAL_DAYS,
+    check_before_registration, check_output, missing_funds, plan_registration, read_keyshares,
 };
-use hearth_types::typed::checksum_address;
+use hearth_types::typed::{PayeeAddress, Prefixed, checksum_address};
 
-use super::chain::{BeaconArguments, ChainArguments};
-use crate::given::path;
+use super::chain::{BeaconArguments, ChainArguments, UNKNOWN_DECRYPTION};
+use crate::given::{path, payee};
 use crate::output;
 use crate::wallet::WalletArguments;
 
@@ -34,16 +35,114 @@ pub(crate) struct Arguments {
     /// Stake per validator in ETH. Fees are proportional to it.
     ///
     /// Default: 32 or more, as shown by a beacon node or by deposit_data.json next to the file. If
-    /// neither is available, this option is required. If either shows more than you specify, the
+    /// neither has a deposit, this option is required. If either shows more than you specify, the
     /// higher amount is used.
     #[arg(long, value_name = "ETH", value_parser = value_parser!(u32).range(32..=2048))]
     stake: Option<u32>,
     #[command(flatten)]
     wallet: WalletArguments,
     #[command(flatten)]
+    order: OrderArguments,
+}
+
+/// Options for the checks before a registration.
+#[derive(Args)]
+pub(super) struct OrderArguments {
+    /// Address that must receive the validators' transaction fees. Required if they have a deposit.
+    ///
+    /// All validators of an account share one fee recipient. The check only passes if the account
+    /// pays this address.
+    #[arg(long, value_name = "ADDRESS", value_parser = payee)]
+    fee_recipient: Option<Prefixed<PayeeAddress>>,
+    #[command(flatten)]
     beacon: BeaconArguments,
     #[command(flatten)]
-    chain: ChainArguments,
+    pub(super) chain: ChainArguments,
+}
+
+impl OrderArguments {
+    /// Runs the checks of a registration, and checks the owner's balance. Returns a sentence that
+    /// says which validators can still be registered.
+    pub(super) fn check(&self, file: &KeysharesFile, path: &Path) -> anyhow::Result<String> {
+        let checked = self.ask(file, path, check_before_registration)?;
+
+        let stake = StakeSources { keyshares: Some(path), ..StakeSources::default() };
+        if let Some(amount) =
+            self.chain.ask(|source, progress| missing_funds(file, stake, source, progress))?
+        {
+            bail!(
+                "your SSV Network balance is too low for these validators' stake, so the operators would \
+                 stop running them. Add {amount} ETH with hearth ssv add-balance before you deposit"
+            );
+        }
+
+        let left =
+            checked.left.iter().map(|operator| format!("operator {operator} has left the network"));
+        output::warnings(&left.collect::<Vec<_>>());
+
+        Ok(match (checked.registered, checked.missing.len()) {
+            (_, 0) => {
+                format!(
+                    "All of these validators are registered with these key shares.\n{UNKNOWN_DECRYPTION}"
+                )
+            }
+            (0, _) => {
+                "The operators and nonces match the contract. You can register these validators."
+                    .to_owned()
+            }
+            (registered, missing) => {
+                format!("Already registered: {registered}. You can register the other {missing}.")
+            }
+        })
+    }
+
+    /// Runs `question` with the order that these options describe. A refusal names the option or
+    /// the command that resolves it.
+    fn ask<T: Send>(
+        &self,
+        file: &KeysharesFile,
+        path: &Path,
+        question: impl FnOnce(
+            RegistrationOrder<'_>,
+            ChainSource<'_>,
+            Progress<'_>,
+        ) -> Result<T, ChainError>
+        + Send,
+    ) -> anyhow::Result<T> {
+        let fee_recipient = match self.fee_recipient {
+            Some(typed) => Some(typed.on_chain(self.chain.chain_id()?)?.account()),
+            None => None,
+        };
+        let home = &self.beacon.data_folder();
+        let beacon_nodes = &self.beacon.urls();
+
+        let answer = self.chain.ask_and_wait(|source, progress, on_wait| {
+            let signers = DoppelgangerSources { home, beacon_nodes, on_wait };
+            let order = RegistrationOrder {
+                file,
+                path: Some(path),
+                stake_eth: None,
+                fee_recipient,
+                signers,
+            };
+            question(order, source, progress)
+        });
+        answer.map_err(|error| match error.downcast_ref() {
+            Some(ChainError::Stake(_)) => anyhow!("{error} with --stake ETH"),
+            Some(ChainError::Beacon(_)) => anyhow!("{error}: --beacon-node URL"),
+            Some(ChainError::FeeRecipient(FeeRecipientRefusal { account, confirmed })) => {
+                match confirmed {
+                    Some(address) => anyhow!(
+                        "{error}: hearth ssv fee-recipient {} --to {}",
+                        account.owner,
+                        checksum_address(address)
+                    ),
+                    None => anyhow!("{error}: --fee-recipient ADDRESS"),
+                }
+            }
+            _ => error,
+        })
+    }
 }
 
 pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -97,24 +196,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 /// Plans the next registration transaction. Returns `None` if all validators are already
 /// registered.
 fn plan(arguments: &Arguments) -> anyhow::Result<Option<RegistrationPlan>> {
-    let Arguments { file, days, stake, beacon, chain, .. } = arguments;
-    let shares = read_keyshares(file)?;
-    let beacon_nodes = beacon.urls();
-    let stake =
-        StakeSources { entered: *stake, beacon_nodes: &beacon_nodes, keyshares: Some(file) };
-    let coverage = Coverage { days: *days, stake };
-
-    let plan = chain.ask_and_wait(|source, progress, on_wait| {
-        let signers = DoppelgangerSources {
-            home: &beacon.data_folder(),
-            beacon_nodes: &beacon_nodes,
-            on_wait,
-        };
-        plan_registration(&shares, coverage, signers, source, progress)
-    });
-    plan.map_err(|error| match error.downcast_ref() {
-        Some(ChainError::Stake(_)) => anyhow!("{error} with --stake ETH, or add --beacon-node URL"),
-        _ => error,
+    let Arguments { file, days, stake, order, .. } = arguments;
+    order.ask(&read_keyshares(file)?, file, |order, source, progress| {
+        plan_registration(RegistrationOrder { stake_eth: *stake, ..order }, *days, source, progress)
     })
 }
 
@@ -132,8 +216,7 @@ fn describe(plan: &RegistrationPlan, data: &str, days: u32) -> String {
     };
     format!(
         "This transaction registers:\n\
-         {}\n\nOnly send it if every other client that signs for these validators was stopped permanently at \
-         least two finalized epochs (about 13 minutes) ago. Signing with the same key in two places gets a \
+         {}\n\nNever load these keys into another client. Signing with the same key in two places gets a \
          validator slashed.\n\nchain  {}\n\
          from   {owner}\nto     {}\n\
          value  {} ETH, which covers {days} days\n\

@@ -149,10 +149,14 @@ impl RegistrationArguments {
     /// Checks the operators for the new key shares, and the owner's nonce, against the chain. Does
     /// nothing without `--execution-client`.
     pub(super) fn check_terms(&self, operators: &Operators) -> anyhow::Result<()> {
-        let owner = self.owner()?;
+        if !self.chain.is_given() {
+            return Ok(());
+        }
+
         let first_nonce = OwnerNonce::after(self.owner_nonce);
-        self.chain
-            .check_terms(&Registration { operators: operators.clone(), owner, first_nonce }, &[])
+        let terms =
+            Registration { operators: operators.clone(), owner: self.owner()?, first_nonce };
+        self.chain.check_terms(&terms, &[]).map(drop)
     }
 
     /// Warns if any key shares of these validators have been registered under a different validator

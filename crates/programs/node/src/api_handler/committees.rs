@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use hearth_api::commands::{
     CommitteeCommands, CommitteeReply, CommitteeRequest, PlanSeatsRequest, SeatPlan,
-    SsvDirectoryReply, SsvDirectoryRequest, SsvFollowRequest, SsvReply, SsvRequest,
-    SsvStartRequest, SsvStopRequest,
+    SsvDirectoryReply, SsvDirectoryRequest, SsvFollowRequest, SsvKeystoresRequest, SsvReply,
+    SsvRequest, SsvStartRequest, SsvStopRequest,
 };
 use hearth_api::error::UiError;
 use hearth_api::ssv::SsvTask;
@@ -20,7 +20,7 @@ use tokio::sync::Notify;
 pub(super) struct CommitteeHandler {
     /// Runs the background tasks of a validator's owner, such as checking or preparing a
     /// registration.
-    pub(super) ssv: SsvTasks,
+    pub(super) ssv: Arc<SsvTasks>,
     /// Plans a new committee, and leads the owner through its checklist.
     pub(super) committee: Arc<CommitteeService>,
     /// Wakes the task that follows the owner's SSV accounts, when a change on the chain is likely.
@@ -56,6 +56,10 @@ impl CommitteeCommands for CommitteeHandler {
             self.wake_account_watch.notify_one();
         }
         self.ssv.start(request)
+    }
+
+    async fn ssv_open_keystores(&self, request: SsvKeystoresRequest) -> Result<SsvReply, UiError> {
+        self.ssv.open_keystores(request).await
     }
 
     async fn ssv_directory(

@@ -1,5 +1,5 @@
-//! Beacon node on Hoodi that knows the stake and the rewards of compounding validators. It has no
-//! blocks.
+//! Beacon node on Hoodi that knows the stake and the rewards of compounding validators. Its
+//! blocks have no attestations, and none of its validators proposes one.
 
 use axum::Router;
 use axum::http::{StatusCode, Uri};
@@ -21,7 +21,7 @@ const AGE_EPOCHS: u64 = 100;
 pub(crate) enum Rewards {
     Attested,
     Missed,
-    /// The beacon node lacks the route.
+    /// The beacon node lacks the route, and has no blocks either.
     Unavailable,
 }
 
@@ -126,10 +126,13 @@ fn start(
                 on_queue();
                 Some(pending.clone())
             }
-            _ => None,
+            _ if matches!(rewards, Rewards::Unavailable) => None,
+            _ => blocks_and_duties(&uri, &body, head, &active),
         };
-        let response =
-            data.map(|data| json!({ "execution_optimistic": false, "data": data }).to_string());
+        let response = data.map(|data| {
+            json!({ "execution_optimistic": false, "dependent_root": root(0), "data": data })
+                .to_string()
+        });
         async move { response.ok_or(StatusCode::NOT_FOUND) }
     };
     super::listen(Router::new().fallback(answer))
@@ -151,9 +154,59 @@ fn gwei(eth: u64) -> String {
     format!("{eth}000000000")
 }
 
+/// Every slot has a block, and all validators attest in one committee in an epoch's first slot.
+fn blocks_and_duties(
+    uri: &Uri,
+    body: &str,
+    head: u64,
+    active: &[(String, Value)],
+) -> Option<Value> {
+    let (route, id) = uri.path().rsplit_once('/')?;
+    let slot_of_block = || match id {
+        "head" => Some(head),
+        root => u64::from_str_radix(root.strip_prefix("0x")?, 16).ok(),
+    };
+
+    match route {
+        "/eth/v1/beacon/headers" => slot_of_block().map(header),
+        "/eth/v2/beacon/blocks" => {
+            let slot = slot_of_block()?;
+            Some(json!({ "message": {
+                "slot": slot.to_string(), "proposer_index": "999", "parent_root": root(slot - 1),
+                "body": { "attestations": [] },
+            } }))
+        }
+        "/eth/v1/validator/duties/attester" => {
+            let slot = id.parse::<u64>().ok()? * SLOTS_PER_EPOCH;
+            let duty = |index: String| {
+                json!({
+                    "pubkey": active[index.parse::<usize>().unwrap()].0, "slot": slot.to_string(),
+                    "validator_index": index, "committee_index": "0", "committees_at_slot": "1",
+                    "committee_length": active.len().to_string(), "validator_committee_index": index,
+                })
+            };
+            Some(serde_json::from_str::<Vec<String>>(body).ok()?.into_iter().map(duty).collect())
+        }
+        "/eth/v1/validator/duties/proposer" | "/eth/v2/validator/duties/proposer" => {
+            let first = id.parse::<u64>().ok()? * SLOTS_PER_EPOCH;
+            let pubkey = ValidatorPubkey::new([9; 48]);
+            let duty = |slot: u64| json!({ "pubkey": pubkey, "validator_index": "999", "slot": slot.to_string() });
+            Some((first..first + SLOTS_PER_EPOCH).map(duty).collect())
+        }
+        "/eth/v1/beacon/states/head" if id == "committees" => {
+            let slot = uri.query()?.rsplit_once("slot=")?.1;
+            let validators = Vec::from_iter((0..active.len()).map(|index| index.to_string()));
+            Some(json!([{ "index": "0", "slot": slot, "validators": validators }]))
+        }
+        _ => None,
+    }
+}
+
 fn header(slot: u64) -> Value {
-    let root = format!("0x{}", "22".repeat(32));
-    let message =
-        json!({ "slot": slot.to_string(), "parent_root": format!("0x{}", "33".repeat(32)) });
-    json!({ "root": root, "canonical": true, "header": { "message": message } })
+    let message = json!({ "slot": slot.to_string(), "parent_root": root(slot - 1) });
+    json!({ "root": root(slot), "canonical": true, "header": { "message": message } })
+}
+
+fn root(slot: u64) -> String {
+    format!("0x{slot:064x}")
 }

@@ -7,7 +7,7 @@
 
 use alloy_primitives::{Bytes, U256};
 use alloy_sol_types::SolCall;
-use hearth_types::{ContractCall, ExecutionAddress, ValidatorPubkey, Wei};
+use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, ValidatorPubkey, Wei};
 
 use super::cluster::{ClusterSnapshot, SsvClusterId, operator_ids};
 use super::contracts::Contracts;
@@ -49,6 +49,20 @@ impl Contracts {
             to: self.contract,
             value_wei: Wei::new(value_wei),
             data: calldata(action, cluster, snapshot),
+        }
+    }
+
+    /// Builds the transaction for [`OwnerAction::SetFeeRecipient`], which needs no cluster.
+    pub fn fee_recipient_transaction(
+        &self,
+        owner: OwnerAddress,
+        recipient: ExecutionAddress,
+    ) -> ContractCall {
+        ContractCall {
+            from: Some(*owner.account()),
+            to: self.contract,
+            value_wei: Wei::ZERO,
+            data: fee_recipient_calldata(recipient),
         }
     }
 }
@@ -98,8 +112,10 @@ fn calldata(action: OwnerAction<'_>, id: &SsvClusterId, snapshot: &ClusterSnapsh
         OwnerAction::Migrate => {
             abi::migrateClusterToETHCall { operatorIds: ids, cluster }.abi_encode()
         }
-        OwnerAction::SetFeeRecipient(recipient) => {
-            abi::setFeeRecipientAddressCall { recipient: abi::to_address(&recipient) }.abi_encode()
-        }
+        OwnerAction::SetFeeRecipient(recipient) => fee_recipient_calldata(recipient),
     }
+}
+
+fn fee_recipient_calldata(recipient: ExecutionAddress) -> Vec<u8> {
+    abi::setFeeRecipientAddressCall { recipient: abi::to_address(&recipient) }.abi_encode()
 }

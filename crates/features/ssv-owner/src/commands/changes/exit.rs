@@ -109,16 +109,12 @@ async fn from_earlier_scan(
     order: ChangeOrder<'_>,
     reason: String,
 ) -> Result<SsvPrepared, ChainError> {
-    let cluster =
-        match rules::choose(chain.clusters_of(order.subject), order.operators, order.change) {
-            Ok(cluster) => cluster,
-            Err(refusal @ ChangeRefusal::SeveralGroups { .. }) => return Err(refusal.into()),
-            Err(_) => return Err(ChangeRefusal::UnknownRegistration { reason }.into()),
-        };
-    let validators = match order.subject {
-        Subject::Validator(validator) => vec![validator],
-        Subject::Owner(_) => chain.cluster_validators(&cluster),
+    let cluster = match rules::choose(chain.clusters_of(order.subject), order.operators) {
+        Ok(cluster) => cluster,
+        Err(refusal @ ChangeRefusal::SeveralGroups { .. }) => return Err(refusal.into()),
+        Err(_) => return Err(ChangeRefusal::UnknownRegistration { reason }.into()),
     };
+    let validators = chain.named_validators(order.subject, &cluster);
     if validators.is_empty() {
         return Err(ChangeRefusal::UnknownRegistration { reason }.into());
     }

@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::ssv_changes::{MAX_PAYMENT_DAYS, SsvChange};
+use hearth_api::ssv_changes::MAX_PAYMENT_DAYS;
 use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{Currency, Funding, OwnerAction, SsvClusterId, ether, withdrawable};
 use hearth_text::text;
@@ -21,6 +21,7 @@ use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use super::standing::Standing;
 use crate::commands::change_refusal::ChangeRefusal;
 use crate::commands::clearance::Clearance;
+use crate::commands::fee_recipient::AccountFees;
 use crate::commands::lido::LidoAccount;
 use crate::commands::report::ClusterReport;
 
@@ -85,11 +86,10 @@ impl Decision {
 }
 
 /// Selects the cluster that has exactly these `operators`. If `operators` is empty, there must be
-/// only one cluster, unless the change applies to the whole account.
+/// only one cluster.
 pub(super) fn choose(
     mut clusters: Vec<SsvClusterId>,
     operators: &[u64],
-    change: &SsvChange,
 ) -> Result<SsvClusterId, ChangeRefusal> {
     if clusters.is_empty() {
         return Err(ChangeRefusal::Unregistered);
@@ -103,10 +103,8 @@ pub(super) fn choose(
         });
     }
 
-    // The fee recipient belongs to the account, so any of its clusters will do.
-    let is_for_account = matches!(change, SsvChange::FeeRecipient { .. });
     match clusters.pop() {
-        Some(cluster) if clusters.is_empty() || is_for_account => Ok(cluster),
+        Some(cluster) if clusters.is_empty() => Ok(cluster),
         Some(_) => Err(ChangeRefusal::SeveralGroups { groups }),
         None => Err(ChangeRefusal::OtherGroup { groups }),
     }
@@ -160,25 +158,24 @@ pub(super) fn reactivate(
         return Err(ChangeRefusal::NoDutiesLeft);
     }
 
-    let warnings = [clearance.warning(), fees_after_exit(clearance.exited())];
+    let warning = fees_after_exit(clearance.exited());
 
     let wei = costs.deposit_for(days);
     let title = text!("ssv.reactivate.title", amount = ether(wei));
     let mut decision =
         Decision::new(Call::Reactivate { wei, clearance }, title, payment_effects(report, days));
-    decision.warnings.extend(warnings.into_iter().flatten());
+    decision.warnings.extend(warning);
     Ok(decision.with_risk(text!("ssv.reactivate.risk"), text!("ssv.reactivate.phrase")))
 }
 
-/// Sets the fee recipient for all of the account's validators to the address in `typed`. `account`
-/// is `None` on a chain without Lido.
+/// Sets the fee recipient for all of the account's validators to the address in `typed`, and also
+/// returns that address. `account` is `None` on a chain without Lido.
 pub(super) fn set_fee_recipient(
-    report: &ClusterReport,
-    current: ExecutionAddress,
+    AccountFees { owner, recipient: current, .. }: AccountFees,
     account: Option<&LidoAccount>,
     typed: &str,
     chain_id: u64,
-) -> ChangeVerdict {
+) -> Result<(Decision, ExecutionAddress), ChangeRefusal> {
     let payee = PayeeAddress::on_chain(typed, chain_id).map_err(ChangeRefusal::InvalidAddress)?;
     let recipient = payee.owned_on(chain_id).map_err(ChangeRefusal::InvalidAddress)?;
     if recipient == current {
@@ -188,7 +185,7 @@ pub(super) fn set_fee_recipient(
     let address = checksum_address(&recipient);
     let effects = vec![
         text!("ssv.recipient.effect", address, current = checksum_address(&current)),
-        text!("ssv.recipient.all", owner = report.cluster.owner),
+        text!("ssv.recipient.all", owner),
     ];
     let mut decision =
         Decision::new(Call::SetFeeRecipient(recipient), text!("ssv.recipient.title"), effects);
@@ -198,17 +195,17 @@ pub(super) fn set_fee_recipient(
     match account {
         Some(account) if account.lido.gets_fees_at(recipient) => {
             decision.warnings.extend((account.others > 0).then(|| text!("lido.ssv.hasOthers")));
-            Ok(decision)
         }
         Some(account) if !account.lido_validators.is_empty() => {
-            Err(ChangeRefusal::FeesMissLido(Box::new(account.lido)))
+            return Err(ChangeRefusal::FeesMissLido(Box::new(account.lido)));
         }
         // Validators that aren't on the beacon chain may be keys that are still queued at Lido.
         Some(account) if account.pays_lido() && !account.unknown.is_empty() => {
-            Ok(decision.with_risk(text!("lido.ssv.mayWait"), text!("lido.ssv.phrase")))
+            decision = decision.with_risk(text!("lido.ssv.mayWait"), text!("lido.ssv.phrase"));
         }
-        _ => Ok(decision),
+        _ => {}
     }
+    Ok((decision, recipient))
 }
 
 /// Asks the operators to exit the validators. They sign an exit only once, when they read the

@@ -1,14 +1,14 @@
 use hearth_beacon::ChainValidator;
 use hearth_ssv::contract::Currency;
 use hearth_ssv::{OperatorId, OperatorSet};
-use hearth_types::Epoch;
+use hearth_types::{Epoch, ExecutionAddress};
 use serde_json::json;
 
 use super::rules::{Call, ChangeVerdict};
 use super::standing::{Standing, agreed_standing};
 use super::*;
-use crate::commands::ChainState;
 use crate::commands::clearance::tests::cleared;
+use crate::commands::{AccountFees, ChainState};
 use crate::ssv_world::{IDS, OWNER, owner};
 
 const KEY: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
@@ -28,7 +28,8 @@ fn account_with_validators_of_lido_keeps_its_fee_recipient() {
     let lidos = hearth_api::lido::LIDO[1].fee_recipient;
     let change = |pays_lido, validator, to| {
         let account = account(pays_lido, &[validator]);
-        rules::set_fee_recipient(&running(), account.fee_recipient, Some(&account), to, 560_048)
+        rules::set_fee_recipient(paying(account.fee_recipient), Some(&account), to, 560_048)
+            .map(|(decision, _)| decision)
     };
     assert!(change(true, Seen::OfLido, OWNER).unwrap_err().to_string().contains(lidos));
     assert!(
@@ -53,7 +54,8 @@ fn transaction_without_use_or_with_unknown_facts_is_refused() {
     let deserted = |report: ClusterReport| ClusterReport { has_quorum: false, ..report };
     let exit = |report: ClusterReport, standing| rules::exit(&report, &[(KEY, standing)]);
     let recipient = |typed: &str| {
-        rules::set_fee_recipient(&running(), *owner().account(), None, typed, 560_048)
+        rules::set_fee_recipient(paying(*owner().account()), None, typed, 560_048)
+            .map(|(decision, _)| decision)
     };
     for (verdict, reason) in [
         (rules::add_balance(&running(), &[], 10), "already covers"),
@@ -177,12 +179,6 @@ fn payment_names_the_validators_that_have_exited() {
 }
 
 #[test]
-fn reactivation_says_what_the_check_has_not_seen() {
-    let warning = cleared(&[(KEY, ChainState::Active)]).warning().unwrap();
-    assert!(reactivate(&liquidated()).unwrap().warnings.contains(&warning));
-}
-
-#[test]
 fn stage_changes_in_the_epochs_that_the_chain_names() {
     for (now, exit, expected) in [
         (9, u64::MAX, Standing::Waiting),
@@ -202,13 +198,15 @@ fn stage_changes_in_the_epochs_that_the_chain_names() {
 
 #[test]
 fn group_of_operators_is_never_guessed() {
-    let choose = |operators: &[u64], change: SsvChange| {
-        rules::choose(vec![cluster(IDS), cluster([1, 2, 3, 4])], operators, &change)
-    };
-    assert_eq!(choose(&[223, 12, 221, 220], SsvChange::Remove), Ok(cluster(IDS)));
-    assert!(choose(&[], SsvChange::Remove).unwrap_err().to_string().contains("223; 1, 2, 3, 4"));
-    assert!(choose(&[1, 2, 3], SsvChange::Remove).is_err());
-    assert!(choose(&[], SsvChange::FeeRecipient { address: OWNER.into() }).is_ok());
+    let choose =
+        |operators: &[u64]| rules::choose(vec![cluster(IDS), cluster([1, 2, 3, 4])], operators);
+    assert_eq!(choose(&[223, 12, 221, 220]), Ok(cluster(IDS)));
+    assert!(choose(&[]).unwrap_err().to_string().contains("223; 1, 2, 3, 4"));
+    assert!(choose(&[1, 2, 3]).is_err());
+}
+
+fn paying(recipient: ExecutionAddress) -> AccountFees {
+    AccountFees { owner: owner(), recipient, validators: 2 }
 }
 
 fn cluster(ids: [u64; 4]) -> SsvClusterId {

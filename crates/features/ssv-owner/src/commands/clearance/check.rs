@@ -10,7 +10,7 @@ use hearth_home::clock;
 use hearth_types::{SsvNetwork, ValidatorPubkey};
 
 use super::observer::Observer;
-use super::{CheckedRange, Clearance, DoppelgangerSources, Evidence, judge};
+use super::{Clearance, DoppelgangerSources, Evidence, judge};
 use crate::commands::chain::ChainError;
 use crate::commands::duties::{ChainState, DutiesError, connect, lowest_finalized};
 use crate::commands::handover::{SILENT_EPOCHS, check_own_clusters};
@@ -35,8 +35,8 @@ pub(in crate::commands) struct DoppelgangerCheck<'a> {
 }
 
 impl<'a> DoppelgangerCheck<'a> {
-    /// Runs a command that needs a clearance. If the beacon nodes serve blocks but no rewards, this
-    /// waits until the blocks cover enough epochs. It then runs the whole command again, because
+    /// Runs a command that needs a clearance. If the beacon nodes can't show all recent epochs yet,
+    /// this waits until new blocks cover them. It then runs the whole command again, because
     /// nonces, balances and finality may have changed meanwhile. Dropping the future is safe.
     pub(in crate::commands) async fn run<T>(
         start: StartTransaction,
@@ -66,10 +66,8 @@ impl<'a> DoppelgangerCheck<'a> {
         validators: &[ValidatorPubkey],
         network: SsvNetwork,
     ) -> Result<Clearance, StartRefusal> {
-        let without_evidence =
-            |checked| Clearance { validators: validators.to_vec(), exited: Vec::new(), checked };
         if validators.is_empty() {
-            return Ok(without_evidence(CheckedRange::UpToHead));
+            return Ok(Clearance { validators: Vec::new(), exited: Vec::new() });
         }
 
         let start = self.start;
@@ -77,15 +75,11 @@ impl<'a> DoppelgangerCheck<'a> {
         check_own_clusters(self.sources.home, validators)
             .map_err(|error| refusal(StartObstacle::OwnCluster(error.into())))?;
 
-        match self.read_evidence(validators, network).await {
-            Ok(evidence) => judge(&evidence).map_err(refusal),
-            // New validators are registered before their deposit, often on a computer without a
-            // beacon node. After a wait, though, we know that a validator is active.
-            Err(error) if start == StartTransaction::Registration && self.latest.is_none() => {
-                Ok(without_evidence(CheckedRange::Nothing(error.cause())))
-            }
-            Err(error) => Err(refusal(StartObstacle::NoStates(error.into()))),
-        }
+        let evidence = self
+            .read_evidence(validators, network)
+            .await
+            .map_err(|error| refusal(StartObstacle::NoStates(error.into())))?;
+        judge(&evidence).map_err(refusal)
     }
 
     /// Reads the validators' states, their recent attestations and the finalized epoch. Also
@@ -154,9 +148,7 @@ impl<'a> DoppelgangerCheck<'a> {
             self.observer.update(nodes, active).await;
 
             let seen = &self.observer.seen;
-            let is_silent =
-                |key| seen.is_silent_in_required_epochs(key) && seen.is_silent_up_to_head(key);
-            if !seen.last_attested.is_empty() || active.iter().all(is_silent) {
+            if !seen.last_attested.is_empty() || active.iter().all(|key| seen.is_silent(key)) {
                 break;
             }
         }

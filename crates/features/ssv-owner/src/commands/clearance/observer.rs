@@ -117,6 +117,11 @@ impl Observations {
         *latest = target.max(*latest);
     }
 
+    /// Whether an active validator was silent in all required epochs, and has been ever since.
+    pub(super) fn is_silent(&self, validator: &ValidatorPubkey) -> bool {
+        self.is_silent_in_required_epochs(validator) && self.is_silent_up_to_head(validator)
+    }
+
     /// Whether the blocks show no attestation from the start of the previous epoch up to the head.
     pub(super) fn is_silent_up_to_head(&self, validator: &ValidatorPubkey) -> bool {
         let previous = self.report.requested_in_epoch.saturating_sub(1);

@@ -14,17 +14,15 @@ const NOW: u64 = 100;
 
 #[test]
 fn active_validator_passes_only_after_two_silent_epochs_in_the_rewards() {
-    for recent in [Silent, Unread] {
-        for (name, attested, expected) in [
-            ("it signs", &[true, true, true][..], Some((102, Voted))),
-            ("it stopped in the epoch before", &[false, true, true], Some((101, Voted))),
-            ("two silent epochs", &[false, false, true], None),
-            ("silent for a long time", &[false; 8], None),
-            ("the rewards leave it out", &[], Some((104, Unreported))),
-            ("the rewards have one epoch", &[false], Some((104, Unreported))),
-        ] {
-            assert_eq!(wait(&active(attested, recent)), expected, "{name}, {recent:?}");
-        }
+    for (name, attested, expected) in [
+        ("it signs", &[true, true, true][..], Some((102, Voted))),
+        ("it stopped in the epoch before", &[false, true, true], Some((101, Voted))),
+        ("two silent epochs", &[false, false, true], None),
+        ("silent for a long time", &[false; 8], None),
+        ("the rewards leave it out", &[], Some((104, Unreported))),
+        ("the rewards have one epoch", &[false], Some((104, Unreported))),
+    ] {
+        assert_eq!(wait(&active(attested, Silent)), expected, "{name}");
     }
 }
 
@@ -49,10 +47,8 @@ fn vote_in_the_last_two_epochs_is_refused_although_the_rewards_show_silence() {
 }
 
 #[test]
-fn unread_blocks_pass_with_a_warning_and_silent_ones_without() {
-    let warning = |evidence: &Evidence| judge(evidence).unwrap().warning();
-    assert_eq!(warning(&active(&[false; 8], Silent)), None);
-    assert!(warning(&active(&[false; 8], Unread)).unwrap().contains("last two epochs"));
+fn silent_rewards_do_not_replace_the_blocks_of_the_last_two_epochs() {
+    assert_eq!(wait(&active(&[false; 8], Unread)), Some((104, Unreported)));
 
     let mut left_out = active(&[false; 8], Silent);
     left_out
@@ -63,7 +59,7 @@ fn unread_blocks_pass_with_a_warning_and_silent_ones_without() {
         .unwrap()
         .activity_by_epoch
         .retain(|(epoch, _)| epoch.get() != NOW - 1);
-    assert!(warning(&left_out).is_some());
+    assert_eq!(wait(&left_out), Some((104, Unreported)));
 }
 
 #[test]
@@ -99,7 +95,7 @@ fn refusal_names_the_validator_with_the_longest_wait() {
 #[test]
 fn only_active_validators_need_finality() {
     let judged = |state, finalized: Option<u64>| {
-        let mut evidence = evidence(vec![duties(KEY, state, &[false; 8])], Unread);
+        let mut evidence = evidence(vec![duties(KEY, state, &[false; 8])], Silent);
         evidence.finalized = finalized.map(Epoch::new);
         judge(&evidence)
     };
@@ -107,7 +103,7 @@ fn only_active_validators_need_finality() {
     assert!(matches!(judged(ChainState::Active, Some(NOW - 5)), Err(StartObstacle::NotFinal)));
     assert!(matches!(judged(ChainState::Active, None), Err(StartObstacle::NotFinal)));
     for state in [ChainState::Unknown, ChainState::Waiting, ChainState::Exited] {
-        assert_eq!(judged(state, None).unwrap().warning(), None, "{state:?}");
+        assert!(judged(state, None).is_ok(), "{state:?}");
     }
 }
 
@@ -155,7 +151,7 @@ fn attestation_still_counts_when_a_later_report_shows_only_silence() {
 /// Clearance of silent validators in these states.
 pub(crate) fn cleared(validators: &[(ValidatorPubkey, ChainState)]) -> Clearance {
     let validators = validators.iter().map(|(key, state)| duties(*key, *state, &[false; 8]));
-    judge(&evidence(validators.collect(), Unread)).unwrap()
+    judge(&evidence(validators.collect(), Silent)).unwrap()
 }
 
 /// Epoch from which the validators can pass. `None`: they pass.
