@@ -11,7 +11,7 @@ use futures::future::join_all;
 use hearth_beacon::{BeaconNodes, Proposals, Timeouts, connect};
 use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, RequestWithDeadline, SignedDuty};
 use hearth_sim::http::{Port, Server, SharedChain};
-use hearth_types::{BeaconClients, ForkName, Root, UnixMillis};
+use hearth_types::{BeaconClients, ForkName, UnixMillis};
 use hearth_world::responses::failure_of;
 use layer::{Hiccup, HiccupLayer};
 use requests::{RECIPIENT, SLOT, SLOT_MS, VALIDATOR, every_request, new_chain};
@@ -42,7 +42,7 @@ async fn start(chain: &SharedChain, layers: &[HiccupLayer]) -> (Vec<Server>, Bea
     }
     let urls = Vec::from_iter(servers.iter().map(|server| server.url().parse().unwrap()));
     let (nodes, _) = connect(&urls, Timeouts::default(), |_| {}).await.unwrap();
-    (servers, nodes.with_proposals(Proposals { graffiti: Root::new([0; 32]), builder: true }))
+    (servers, nodes.with_proposals(Proposals { graffiti: None, builder: true }))
 }
 
 async fn answer(nodes: &BeaconNodes, query: BeaconRequest, slots: u64) -> BeaconResponse {

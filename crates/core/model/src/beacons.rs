@@ -28,6 +28,10 @@ pub struct BeaconView {
     pub peer_id: Option<String>,
     /// Whether the beacon node is usable, and if not, why.
     pub state: BeaconState,
+    /// Whether the beacon node is on another chain than most of the others, or they have no
+    /// majority.
+    #[serde(skip)]
+    pub dissents: bool,
     /// What answered, if the state is `unexpected_response`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]

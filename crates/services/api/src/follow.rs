@@ -223,6 +223,7 @@ mod tests {
             forks_ms: Vec::new(),
             fork_names: Default::default(),
             unknown_fork_ms: None,
+            dissents: false,
         };
         let state = prop_oneof![Just(BeaconState::Ready), Just(BeaconState::Silent)];
         let beacons = prop::collection::vec(state.prop_map(beacon), 0..2);

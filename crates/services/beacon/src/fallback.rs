@@ -1,120 +1,28 @@
-//! Failover between beacon nodes: the order in which to ask them, when to try the next one because
-//! a node isn't responding, and which response to use when they differ.
+//! Failover between beacon nodes: the order in which to ask them, and when to try the next one because
+//! a node isn't responding. Attestation data is compared instead, in `attestation_data`.
 //!
 //! Nodes are ranked in `status`, and identified by their index in the owner's list. Those that
 //! aren't usable come last. Most functions take `ask`, which sends the request to one node, and the
 //! `epoch` that the request is about.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{AttestationData, Checkpoint, Epoch, Slot};
-use tokio::time::{Instant, timeout_at};
+use hearth_types::{Epoch, Slot};
+use tokio::time::Instant;
 
 use crate::attempts::{Attempts, Limits};
 use crate::error::{BeaconError, Failures};
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
-use crate::status::{nodes_by_tier, ranked, ranked_by_head};
+use crate::status::{ranked, ranked_by_head};
 
 /// How long to wait for a node before asking the next one as well. A healthy node answers most
 /// requests in a tenth of this time.
 pub(crate) const FALLBACK_DELAY: Duration = Duration::from_millis(400);
-/// When attestation data is compared, how long the other nodes get after the first has responded.
-const OTHER_RESPONSES_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl BeaconNodes {
-    /// Returns the attestation data for `slot`, by majority among the nodes that respond.
-    ///
-    /// More than half of them must agree on the source and target, because a target that only a
-    /// minority sees may be on a branch that the chain abandons. Among those nodes, the most common
-    /// head wins, and a tie goes to the newer head.
-    pub(crate) async fn data_to_attest(
-        &self,
-        deadline: Instant,
-        slot: Slot,
-    ) -> Result<AttestationData, BeaconFailure> {
-        let ask =
-            |node: Arc<BeaconNode>| async move { node.attestation_data(&self.spec, slot).await };
-        self.compare_data(deadline, slot, ask).await
-    }
-
-    /// Asks all healthy nodes at once and returns the majority's data. The next tier is only asked
-    /// once they have all failed, or have had the usual time for a request.
-    async fn compare_data<Answer>(
-        &self,
-        deadline: Instant,
-        slot: Slot,
-        ask: impl Fn(Arc<BeaconNode>) -> Answer,
-    ) -> Result<AttestationData, BeaconFailure>
-    where
-        Answer: Future<Output = Result<AttestationData, BeaconError>>,
-    {
-        let epoch = Some(self.spec.epoch_of(slot));
-        let mut tiers = Vec::from(nodes_by_tier(&self.statuses.borrow(), epoch));
-        tiers.push(self.others_than(&tiers.concat()));
-        let tier_timeout = self.nodes.first().map_or(FALLBACK_DELAY, |node| node.timeouts().query);
-
-        let attempt = |index, node: Arc<BeaconNode>| {
-            self.ask_verified(index, Arc::clone(&node), epoch, ask(node))
-        };
-        let mut attempts = Attempts::new(self, Limits::until(deadline), attempt);
-        let Some((first, data)) = attempts.first_answer(&tiers, tier_timeout).await else {
-            return Err(attempts.into_failure());
-        };
-
-        // Compare the response with those of the same tier. A node that has failed is only waited
-        // for if the first one needed a retry too.
-        let rank = tiers.iter().position(|tier| tier.contains(&first)).unwrap_or_default();
-        let same_tier = tiers.get(rank).cloned().unwrap_or_default();
-        let not_worse: Vec<usize> = tiers.into_iter().take(rank + 1).flatten().collect();
-        let mut responses = AttestationDataByNode([(first, data)].into());
-        let wait_until = Instant::now() + OTHER_RESPONSES_TIMEOUT;
-        loop {
-            let is_awaited = |index: &&usize| {
-                !responses.0.contains_key(index) && attempts.ended(**index) < attempts.ended(first)
-            };
-            let awaited: Vec<usize> = same_tier.iter().filter(is_awaited).copied().collect();
-            if awaited.is_empty()
-                || responses.has_absolute_majority(responses.0.len() + awaited.len())
-            {
-                break;
-            }
-
-            match timeout_at(wait_until, attempts.next()).await {
-                Ok(Some((index, Some(data)))) if not_worse.contains(&index) => {
-                    responses.0.insert(index, data);
-                }
-                Ok(Some(_)) => {}
-                Ok(None) | Err(_) => {
-                    self.mark_slow(awaited);
-                    break;
-                }
-            }
-        }
-        let overtaken = not_worse.into_iter().filter(|index| !same_tier.contains(index));
-        self.mark_slow(overtaken.filter(|index| attempts.ended(*index) == 0));
-
-        let head_of = |index: usize| self.statuses.borrow().get(index)?.head_in(slot);
-        let Some(majority) = responses.majority_data(head_of) else {
-            // Report the disagreement at once instead of retrying, so that this operator doesn't
-            // support another operator's proposed attestation data in the meantime.
-            return Err(BeaconFailure::Split(format!(
-                "they see different checkpoints in slot {slot}"
-            )));
-        };
-
-        // Nodes that disagree with the majority are asked last for other requests.
-        for (index, data) in &responses.0 {
-            self.update_status(*index, |status| {
-                status.dissents = checkpoints(data) != checkpoints(&majority)
-            });
-        }
-        Ok(majority)
-    }
-
     /// Asks the nodes, best first, and retries until one gives a valid response or the deadline has
     /// passed.
     pub(crate) async fn ask_until<T, Answer>(
@@ -220,46 +128,10 @@ impl BeaconNodes {
     }
 }
 
-/// The attestation data that each node returned, by the node's index. A lower index is preferred.
-#[derive(Debug, Default)]
-struct AttestationDataByNode(BTreeMap<usize, AttestationData>);
-
-impl AttestationDataByNode {
-    /// Whether more than half of `nodes`, the number of nodes that have returned data or still
-    /// might, returned identical data. The remaining responses can't change the result then.
-    fn has_absolute_majority(&self, nodes: usize) -> bool {
-        self.0.values().any(|data| self.count(|other| other == data) * 2 > nodes)
-    }
-
-    /// Returns the most common response among those whose source and target are shared by more than
-    /// half of the responses. A tie goes to the node with the newest head, whose slot `head_of`
-    /// gives. Returns `None` if no source and target have a majority.
-    fn majority_data(&self, head_of: impl Fn(usize) -> Option<Slot>) -> Option<AttestationData> {
-        let has_majority_checkpoints = |(_, data): &(&usize, &AttestationData)| {
-            self.count(|other| checkpoints(other) == checkpoints(data)) * 2 > self.0.len()
-        };
-        let rank = |(index, data): &(&usize, &AttestationData)| {
-            (self.count(|other| other == *data), head_of(**index))
-        };
-        // Reversed, because `max_by_key` returns the last of several equal elements. A remaining
-        // tie then goes to the lowest index.
-        self.0.iter().rev().filter(has_majority_checkpoints).max_by_key(rank).map(|(_, data)| *data)
-    }
-
-    fn count(&self, like: impl Fn(&AttestationData) -> bool) -> usize {
-        self.0.values().filter(|data| like(data)).count()
-    }
-}
-
-const fn checkpoints(data: &AttestationData) -> [Checkpoint; 2] {
-    [data.source, data.target]
-}
-
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
-    use hearth_types::{CommitteeIndex, Root};
     use tokio::time::sleep;
 
     use super::*;
@@ -269,7 +141,7 @@ mod tests {
     use crate::{Timeouts, WrongAnswer, wire};
 
     /// Creates `count` nodes that are marked as healthy. Nothing listens at their addresses.
-    fn nodes_marked_healthy(count: u16) -> BeaconNodes {
+    pub(crate) fn nodes_marked_healthy(count: u16) -> BeaconNodes {
         let genesis = wire::data(include_bytes!("../tests/vectors/genesis.json")).unwrap();
         let config = wire::data(include_bytes!("../tests/vectors/spec.json")).unwrap();
         let spec = chain_spec(&genesis, &config, None).unwrap();
@@ -288,11 +160,11 @@ mod tests {
         nodes
     }
 
-    fn error(node: &BeaconNode, problem: Problem) -> BeaconError {
+    pub(crate) fn error(node: &BeaconNode, problem: Problem) -> BeaconError {
         BeaconError { node: node.name().clone(), route: "/route", problem }
     }
 
-    fn busy() -> Problem {
+    pub(crate) fn busy() -> Problem {
         Problem::Status { status: 503, message: "busy".to_owned(), failures: vec![] }
     }
 
@@ -341,30 +213,20 @@ mod tests {
     // Shows: retry-until-deadline
     #[tokio::test(start_paused = true)]
     async fn fallback_that_hangs_does_not_delay_a_retry() {
-        let data = wire::data(include_bytes!("../tests/vectors/attestation_data.json")).unwrap();
-        let data: AttestationData = data;
-        for compares in [false, true] {
-            let nodes = nodes_marked_healthy(2);
-            nodes.mark_slow([1]);
-            let turn = AtomicU32::new(0);
-            let ask = async |node: Arc<BeaconNode>| {
-                if node.name().to_string().ends_with(":2") {
-                    std::future::pending::<()>().await;
-                }
-                let is_first = turn.fetch_add(1, Ordering::Relaxed) == 0;
-                if is_first { Err(error(&node, busy())) } else { Ok(data) }
-            };
+        let nodes = nodes_marked_healthy(2);
+        nodes.mark_slow([1]);
+        let turn = AtomicU32::new(0);
+        let ask = async |node: Arc<BeaconNode>| {
+            if node.name().to_string().ends_with(":2") {
+                std::future::pending::<()>().await;
+            }
+            let is_first = turn.fetch_add(1, Ordering::Relaxed) == 0;
+            if is_first { Err(error(&node, busy())) } else { Ok(7) }
+        };
 
-            let started = Instant::now();
-            let deadline = started + Duration::from_secs(60);
-            let answer = if compares {
-                nodes.compare_data(deadline, data.slot, ask).await
-            } else {
-                nodes.ask_until(deadline, None, ask).await
-            };
-            assert_eq!(answer, Ok(data));
-            assert!(started.elapsed() < Duration::from_millis(140), "one pause, on virtual time");
-        }
+        let started = Instant::now();
+        assert_eq!(nodes.ask_until(started + Duration::from_secs(60), None, ask).await, Ok(7));
+        assert!(started.elapsed() < Duration::from_millis(140), "one pause, on virtual time");
     }
 
     #[tokio::test(start_paused = true)]
@@ -446,9 +308,9 @@ mod tests {
         }
     }
 
-    /// A block on top of an old head is lost, and a vote for it earns less.
+    /// A block on top of an old head is lost.
     #[tokio::test(start_paused = true)]
-    async fn node_that_is_a_block_behind_decides_neither_block_nor_head() {
+    async fn node_that_is_a_block_behind_does_not_build_the_block() {
         for (name, heads, expected) in
             [("the first is behind", [32, 33], 2), ("the second is", [33, 32], 1)]
         {
@@ -465,76 +327,8 @@ mod tests {
             assert_eq!(
                 nodes.ask_about_head(Limits::until(deadline), fallback_delay, slot, make).await,
                 Ok(expected),
-                "{name}: block"
+                "{name}"
             );
-
-            let checkpoint =
-                |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([5; 32]) };
-            let data = |head| AttestationData {
-                slot,
-                index: CommitteeIndex::new(0),
-                beacon_block_root: Root::new([head; 32]),
-                source: checkpoint(3),
-                target: checkpoint(4),
-            };
-            let see = |node: Arc<BeaconNode>| async move { Ok(data(number(&node))) };
-            let voted = nodes.compare_data(deadline, slot, see).await.unwrap();
-            assert_eq!(voted, data(expected), "{name}: attestation");
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn attestation_data_waits_half_a_second_for_silent_nodes() {
-        let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([5; 32]) };
-        let slot = Slot::new(34);
-        let data = AttestationData {
-            slot,
-            index: CommitteeIndex::new(0),
-            beacon_block_root: Root::new([6; 32]),
-            source: checkpoint(3),
-            target: checkpoint(4),
-        };
-        const FROZEN: u64 = 60_000;
-        for (name, answers_ms, after_ms) in [
-            ("one of two is frozen", &[100, FROZEN][..], 600),
-            ("two of three are", &[FROZEN, 100, FROZEN], 600),
-            ("one of three is, and the others agree", &[100, FROZEN, 200], 200),
-        ] {
-            let nodes = nodes_marked_healthy(u16::try_from(answers_ms.len()).unwrap());
-            let started = Instant::now();
-            let ask = |node: Arc<BeaconNode>| async move {
-                let name = node.name().to_string();
-                let at = (0..answers_ms.len())
-                    .find(|at| name.ends_with(&format!(":{}", at + 1)))
-                    .unwrap();
-                sleep(Duration::from_millis(answers_ms[at])).await;
-                Ok(data)
-            };
-            let voted =
-                nodes.compare_data(started + Duration::from_secs(60), slot, ask).await.unwrap();
-            assert_eq!((voted, started.elapsed().as_millis()), (data, after_ms), "{name}");
-        }
-    }
-
-    // Shows: beacon-node-disagreement
-    #[tokio::test(start_paused = true)]
-    async fn nodes_that_are_all_slow_or_all_retried_still_have_to_agree() {
-        let data: AttestationData =
-            wire::data(include_bytes!("../tests/vectors/attestation_data.json")).unwrap();
-        for (response_ms, failures) in [(2_500, 0), (10, 2), (10, 6)] {
-            let nodes = nodes_marked_healthy(2);
-            let turn = AtomicU32::new(0);
-            let ask = async |node: Arc<BeaconNode>| {
-                let has_failed = turn.fetch_add(1, Ordering::Relaxed) < failures;
-                let is_first = node.name().to_string().ends_with(":1");
-                sleep(Duration::from_millis(response_ms + if is_first { 0 } else { 50 })).await;
-                let root = Root::new([u8::from(is_first); 32]);
-                let own = AttestationData { target: Checkpoint { root, ..data.target }, ..data };
-                if has_failed { Err(error(&node, busy())) } else { Ok(own) }
-            };
-            let deadline = Instant::now() + Duration::from_secs(60);
-            let outcome = nodes.compare_data(deadline, data.slot, ask).await;
-            assert!(matches!(outcome, Err(BeaconFailure::Split(_))), "{failures}: {outcome:?}");
         }
     }
 

@@ -26,11 +26,13 @@
 //! node, wire, check   one beacon node's endpoints, their JSON, and the checks on each response
 //! nodes, status       all configured nodes, their health and their ranking
 //! requests, fallback  requests for duties, and failover between the nodes
+//! attestation_data    the comparison of the nodes, whose rule is in `checkpoint_vote`
 //! attempts, verify    the two rules: every failure is retried, and only an answer excludes a node
 //! submit, batch       publishing signed duties, with the rule for payloads in `submit_payload`
 //! reader              who has attested in recent blocks
 //! stake, balances     deposits and balances, for the owner
 //! execution           the execution client, with event logs in `log_scanner`
+//! keymanager          the validator client that a key is migrated from
 //! ```
 //!
 //! Invariants:
@@ -43,6 +45,7 @@ mod absent_routes;
 mod address;
 mod announce;
 mod attempts;
+mod attestation_data;
 mod balance_queues;
 mod balances;
 mod batch;
@@ -51,6 +54,7 @@ mod block_on;
 mod block_requests;
 mod builder_origin;
 mod check;
+mod checkpoint_vote;
 mod connect;
 mod deposit_queue;
 mod download;
@@ -71,6 +75,7 @@ pub mod fuzz;
 mod heads;
 mod http;
 mod inclusion;
+mod keymanager;
 mod large;
 mod log_scanner;
 mod network;
@@ -121,6 +126,7 @@ pub use followed_queue::FollowedQueue;
 pub use forks::{ForkChange, fork_change};
 pub use http::{NoTrustRoots, ProxyRequest, Timeouts};
 pub use inclusion::{CommitteePositions, NotCounted, last_block_for};
+pub use keymanager::{Deletion, KeyOutcome, KeyStatus, Keymanager, KeymanagerError};
 pub use log_scanner::{
     LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder,
 };

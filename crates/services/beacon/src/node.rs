@@ -353,22 +353,24 @@ impl BeaconNode {
     ///
     /// From Electra on, all committees attest to the same data, so this asks for committee 0. The
     /// parameter is optional from Gloas on, but Lighthouse still requires it. The response doesn't
-    /// say whether the node is synced, so `GET node/syncing` is sent as well.
+    /// say whether the node is synced, so `GET node/syncing` is sent as well. That also gives
+    /// the slot of the node's head, which is returned with the data.
     ///
     /// Errors: also [`Problem::Syncing`] and [`Problem::Optimistic`].
     pub async fn attestation_data(
         &self,
         spec: &ChainSpec,
         slot: Slot,
-    ) -> Result<AttestationData, BeaconError> {
+    ) -> Result<(AttestationData, Slot), BeaconError> {
         let data = async {
             let query = format!("slot={slot}&committee_index=0");
             self.get(ATTESTATION_DATA, ATTESTATION_DATA.name, Some(&query), wire::data).await
         };
 
-        let data = tokio::try_join!(data, self.check_synced()).and_then(|(data, _)| {
-            check::attestation_data(spec, slot, data)
-                .map_err(|wrong| self.wrong_answer_error(ATTESTATION_DATA.name, wrong))
+        let data = tokio::try_join!(data, self.check_synced()).and_then(|(data, syncing)| {
+            let data = check::attestation_data(spec, slot, data)
+                .map_err(|wrong| self.wrong_answer_error(ATTESTATION_DATA.name, wrong))?;
+            Ok((data, syncing.head_slot))
         });
         self.record_duty_outcome(ATTESTATION_DATA.name, data)
     }

@@ -18,6 +18,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::task::TaskTracker;
 use tracing::{info, warn};
 
+use crate::attestation_data::Comparison;
 use crate::error::{BeaconError, Problem, WrongAnswer, short};
 use crate::heads::{HeadDelays, HeadEvent};
 use crate::node::BeaconNode;
@@ -36,6 +37,7 @@ pub struct BeaconNodes {
     /// Submissions that continue after another node has accepted the batch.
     pub(crate) background_submissions: TaskTracker,
     pub(crate) proposals: Proposals,
+    pub(crate) comparison: Comparison,
     /// Each node's head slot at its last health check, and when a check first saw that head.
     heads: Mutex<BTreeMap<usize, (Slot, Instant)>>,
 }
@@ -47,21 +49,26 @@ struct PeerIdRead {
 }
 
 /// Settings of the blocks that this operator proposes to its cluster.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Proposals {
-    /// Graffiti: 32 bytes of text in a block.
-    pub graffiti: Root,
+    /// Graffiti: 32 bytes of text in a block. Without one, the beacon node uses its own, so that the
+    /// block looks like any other that it builds.
+    pub graffiti: Option<Root>,
     /// Whether to use a builder's payload when it pays more, and to register the fee recipient with
     /// builders.
     pub builder: bool,
 }
 
 impl Proposals {
-    /// Settings for blocks with this text. `None` if it has more than 32 bytes.
+    /// Settings for blocks with this text, which may be empty. `None` if it has more than 32 bytes.
     pub fn with_graffiti(text: &str, builder: bool) -> Option<Self> {
+        if text.is_empty() {
+            return Some(Self { graffiti: None, builder });
+        }
+
         let mut graffiti = [0; 32];
         graffiti.get_mut(..text.len())?.copy_from_slice(text.as_bytes());
-        Some(Self { graffiti: Root::new(graffiti), builder })
+        Some(Self { graffiti: Some(Root::new(graffiti)), builder })
     }
 }
 
@@ -90,7 +97,8 @@ impl BeaconNodes {
             spec,
             statuses: watch::Sender::new(statuses),
             background_submissions: TaskTracker::new(),
-            proposals: Proposals { graffiti: Root::new([0; 32]), builder: false },
+            proposals: Proposals::default(),
+            comparison: Comparison::default(),
             heads: Mutex::default(),
         }
     }
@@ -429,6 +437,9 @@ impl BeaconNodes {
             }
             if let (None, Some(error)) = (&before.blocks_failure, &status.blocks_failure) {
                 warn!(node = %status.url, error, "cannot read blocks of beacon node");
+            }
+            if status.dissents && !before.dissents {
+                info!(node = %status.url, "beacon node disagrees with the others");
             }
             let until = status.agrees_until;
             if status.network_ok && until != Epoch::FAR_FUTURE && until != before.agrees_until {

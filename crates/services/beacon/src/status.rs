@@ -56,8 +56,8 @@ pub struct NodeStatus {
     /// Whether the node has been slow to respond since the last health check, which makes it second
     /// choice.
     pub slow: bool,
-    /// Whether the node's latest attestation data had a different source or target from the
-    /// majority's. It's then asked last for all other requests.
+    /// Whether the node is on another chain than the majority, or the nodes disagree and there is
+    /// no majority. It's then asked last for everything but attestation data.
     pub dissents: bool,
     /// Slot of its head.
     pub head_slot: Option<Slot>,

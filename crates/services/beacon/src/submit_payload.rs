@@ -35,11 +35,11 @@ impl BeaconNode {
         let Err(error) = self.post_envelope(proposal, signature).await else { return Ok(()) };
 
         // If the node has the envelope already, another operator or beacon node has published it.
-        // But once the node has refused ours, it may only have queued that copy.
+        // But once the node has refused ours, or let it time out, it may only have queued that copy.
         if !self.was_refused() && is_duplicate(&error) {
             return Ok(());
         }
-        if !error.problem.is_unreachable() {
+        if !matches!(error.problem, Problem::Connection(_)) {
             self.remember_refusal();
         }
         Err(error)

@@ -876,6 +876,7 @@ fn beacon_view(status: &NodeStatus, spec: &ChainSpec, epoch: Epoch) -> BeaconVie
         version: status.version.clone(),
         execution_client: status.execution_client.clone(),
         peer_id: status.peer_id.clone(),
+        dissents: status.dissents,
         state: beacon_state(status, epoch),
         unexpected: status.unexpected,
         address_problem: status.address_problem(),

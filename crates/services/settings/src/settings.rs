@@ -89,6 +89,9 @@ pub struct Settings {
     pub testnet: Option<Testnet>,
     /// URL of an execution client. Needed for operators whose wallets are contracts.
     pub execution_client: Option<String>,
+    /// URL of another execution client that scans SSV Network's event logs, for when
+    /// `execution_client` has pruned them.
+    pub log_client: Option<String>,
     /// URL of Obol's API, where Charon operators leave partial signatures. Off if absent.
     pub obol_api: Option<String>,
     /// Accounts whose SSV validators the node watches for alerts.
@@ -96,7 +99,7 @@ pub struct Settings {
     pub ssv_owners: BTreeSet<OwnerAddress>,
     /// Settings for an SSV operator, and for a private SSV network.
     pub ssv: SsvSettings,
-    /// Graffiti of proposed blocks, at most 32 bytes.
+    /// Graffiti of proposed blocks, at most 32 bytes. If it's empty, the beacon node uses its own.
     pub graffiti: String,
     /// Whether to use blocks from builders if they pay more. Before Gloas, the beacon nodes need
     /// MEV relays.
@@ -187,10 +190,11 @@ impl Default for Settings {
             time_servers: usual_servers(),
             testnet: None,
             execution_client: None,
+            log_client: None,
             obol_api: None,
             ssv_owners: BTreeSet::new(),
             ssv: SsvSettings::default(),
-            graffiti: "Hearth".into(),
+            graffiti: String::new(),
             builders: false,
             builder_urls: Vec::new(),
             trusted_payment_gwei: 0,
@@ -257,6 +261,11 @@ impl Settings {
             return self.testnet.as_ref().map_or_else(Network::practice, Testnet::network).into();
         }
         Testnet::networks(self.testnet.as_ref())
+    }
+
+    /// The execution client that scans SSV Network's event logs.
+    pub fn client_for_logs(&self) -> Option<&str> {
+        self.log_client.as_deref().or(self.execution_client.as_deref())
     }
 
     /// Loads the settings of a data directory, or the defaults if it has no file.

@@ -107,10 +107,11 @@ fn report_progress(progress: Progress, events: &StatusSender) {
     events.send(StatusEvent::Beacon(progress));
 }
 
-/// Checks the beacon nodes and forwards their events. Never returns; drop it to stop.
+/// Checks and compares the beacon nodes, and forwards their events. Never returns; drop it to stop.
 pub(super) async fn monitor_beacon_nodes(beacon: &BeaconNodes, on_event: impl Fn(ChainEvent)) {
     tokio::join!(
         beacon.keep_checking(HEALTH_CHECK_INTERVAL),
+        beacon.keep_comparing(clock::now),
         beacon.keep_listening(clock::now, on_event)
     );
 }

@@ -148,10 +148,9 @@ impl BeaconNode {
 
     /// `POST validator/blocks/{slot}`. Uses `GET` if the node does not support `POST`.
     async fn ask_for_block(&self, fork: ForkName, order: &BlockOrder) -> Result<Ssz, BeaconError> {
-        let BlockOrder { slot, randao_reveal, graffiti, builder_boost, .. } = order;
+        let BlockOrder { slot, builder_boost, .. } = order;
         let path = format!("/eth/v4/validator/blocks/{slot}");
-        let query =
-            format!("randao_reveal={randao_reveal}&graffiti={graffiti}&include_payload=true");
+        let query = format!("{}&include_payload=true", order.query());
 
         let body = (json(&BuilderConfig::from_order(order)), fork);
         let by_post =

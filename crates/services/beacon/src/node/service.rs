@@ -77,12 +77,23 @@ const SYNC_DUTIES: &str = "/eth/v1/validator/duties/sync/{epoch}";
 pub(crate) struct BlockOrder {
     pub(crate) slot: Slot,
     pub(crate) randao_reveal: SignatureBytes,
-    pub(crate) graffiti: Root,
+    pub(crate) graffiti: Option<Root>,
     /// The `builder_boost_factor`: a percentage that a builder's bid is multiplied by before it's
     /// compared with the local payload. 0 excludes builders.
     pub(crate) builder_boost: u64,
     /// Builders that the node asks directly, from Gloas on.
     pub(crate) builders: Vec<BuilderPreferences>,
+}
+
+impl BlockOrder {
+    /// The query parameters that every version of the endpoint takes.
+    pub(super) fn query(&self) -> String {
+        let randao_reveal = &self.randao_reveal;
+        match &self.graffiti {
+            Some(graffiti) => format!("randao_reveal={randao_reveal}&graffiti={graffiti}"),
+            None => format!("randao_reveal={randao_reveal}"),
+        }
+    }
 }
 
 impl BeaconNode {
@@ -152,16 +163,14 @@ impl BeaconNode {
         spec: &ChainSpec,
         order: BlockOrder,
     ) -> Result<Arc<Proposal>, BeaconError> {
-        let BlockOrder { slot, randao_reveal, graffiti, builder_boost, .. } = order;
+        let BlockOrder { slot, builder_boost, .. } = order;
         if spec.is_gloas(slot) {
             let proposal = self.produce_with_payload(spec, &order).await?;
             return self.check_proposal_slot(slot, proposal);
         }
 
         let path = format!("/eth/v3/validator/blocks/{slot}");
-        let query = format!(
-            "randao_reveal={randao_reveal}&graffiti={graffiti}&builder_boost_factor={builder_boost}"
-        );
+        let query = format!("{}&builder_boost_factor={builder_boost}", order.query());
         let answer =
             self.http.get_ssz(PRODUCE, &path, &query, self.block_request_timeout()).await?;
 

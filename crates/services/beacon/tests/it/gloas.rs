@@ -114,6 +114,7 @@ async fn block_request_supports_earlier_drafts() {
             (&wanted, &"gloas".parse().unwrap())
         );
         assert!(seen.iter().all(|seen| seen.query.contains("include_payload=true")), "{name}");
+        assert!(seen.iter().all(|seen| !seen.query.contains("graffiti")), "{name}");
         let factor = seen.get(1).map(|seen| seen.query.contains("builder_boost_factor=0"));
         assert!(factor.unwrap_or(true), "{name}");
     }
@@ -129,8 +130,7 @@ async fn builders_are_named_only_in_the_request_that_the_own_block_does_not_wait
     let blocks = "/eth/v4/validator/blocks/77";
     node.script(blocks, [Act::Hang, Act::WithPayload(gloas_vector("contents"))]);
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
-    let nodes = nodes
-        .with_proposals(hearth_beacon::Proposals { graffiti: Root::new([0; 32]), builder: true });
+    let nodes = nodes.with_proposals(hearth_beacon::Proposals { graffiti: None, builder: true });
     let slot = Slot::new(77);
     let randao_reveal = SignatureBytes::new([5; 96]);
     let now = spec.slot_start(slot);
@@ -348,6 +348,7 @@ async fn refused_payload_is_sent_again() {
 
     let check = async |name: &str, acts: Vec<Act>, is_accepted: bool| {
         let node = node_of_gloas().await;
+        let hangs = matches!(acts[0], Act::Hang);
         node.script(ENVELOPES, acts);
         let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
         let block = Proposal::read(&spec, ForkName::Gloas, false, gloas_vector("contents").into());
@@ -366,7 +367,14 @@ async fn refused_payload_is_sent_again() {
             BeaconRequest::Submit { duty: Duty { slot, kind: DutyKind::Payload }, finished };
         let now = spec.slot_start(slot);
         let until = now.saturating_add(PLENTY_MS);
-        let request = nodes.answer(RequestWithDeadline { query, until }, now);
+        let mut request = Box::pin(nodes.answer(RequestWithDeadline { query, until }, now));
+        if hangs {
+            // Skips to the attempt's timeout.
+            assert_eq!(node.until_attempt(ENVELOPES, 1, &mut request).await, None);
+            tokio::time::pause();
+            tokio::time::advance(std::time::Duration::from_millis(spec.slot_ms())).await;
+            tokio::time::resume();
+        }
         let response = node.outcome_of(ENVELOPES, request).await;
         assert_eq!(answered(response).is_ok(), is_accepted, "{name}");
         node.seen(ENVELOPES).len()
@@ -380,8 +388,9 @@ async fn refused_payload_is_sent_again() {
         check("response lost", vec![Act::BreakOff, duplicate()], true).await,
         check("only ever 202", vec![Act::Say(202, String::new())], false).await,
         check("queued without its blobs", vec![refused(400, "no"), duplicate()], false).await,
+        check("timed out, so maybe queued", vec![Act::Hang, duplicate()], false).await,
     ];
-    assert!(matches!(attempts, [1, 2, 2, 2, 2, 3..=8, 3..=8]), "{attempts:?}");
+    assert!(matches!(attempts, [1, 2, 2, 2, 2, 3..=8, 3..=8, 3..=8]), "{attempts:?}");
 }
 
 #[tokio::test]

@@ -237,7 +237,7 @@ async fn builders_are_asked_only_in_addition_to_an_own_block() {
     ] {
         let node = FakeNode::healthy().await;
         let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
-        let nodes = nodes.with_proposals(Proposals { graffiti: Root::new([0; 32]), builder });
+        let nodes = nodes.with_proposals(Proposals { graffiti: None, builder });
         node.script(BLOCK_5, [Act::Hang]);
         let query = BeaconRequest::Block {
             slot: Slot::new(5),
@@ -254,6 +254,26 @@ async fn builders_are_asked_only_in_addition_to_an_own_block() {
             asked.iter().map(ToString::to_string).collect(),
             "{builder} {builders_until:?}"
         );
+    }
+}
+
+#[tokio::test]
+async fn graffiti_is_only_sent_if_the_owner_has_set_one() {
+    for (text, expected) in [("", None), ("hi", Some(format!("0x6869{}", "00".repeat(30))))] {
+        let node = FakeNode::healthy().await;
+        let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+        let nodes = nodes.with_proposals(Proposals::with_graffiti(text, false).unwrap());
+        node.script(BLOCK_5, [Act::Hang]);
+        let query = BeaconRequest::Block {
+            slot: Slot::new(5),
+            randao_reveal: SignatureBytes::new([5; 96]),
+            builders_until: None,
+            builders: Vec::new(),
+        };
+        node.until_attempt(BLOCK_5, 1, ask(&nodes, PLENTY_MS, query)).await;
+        let sent = node.seen(BLOCK_5).remove(0).query;
+        let graffiti = sent.split('&').find_map(|parameter| parameter.strip_prefix("graffiti="));
+        assert_eq!(graffiti, expected.as_deref());
     }
 }
 
@@ -356,7 +376,7 @@ async fn all_nodes_are_asked_for_an_own_block_while_builders_are() {
     all.iter().for_each(|node| node.script(BLOCK_5, [Act::Hang]));
     let urls: Vec<_> = all.iter().map(FakeNode::url).collect();
     let (nodes, _) = connected(&urls, Timeouts::default()).await;
-    let nodes = nodes.with_proposals(Proposals { graffiti: Root::new([0; 32]), builder: true });
+    let nodes = nodes.with_proposals(Proposals { graffiti: None, builder: true });
     let query = BeaconRequest::Block {
         slot: Slot::new(5),
         randao_reveal: SignatureBytes::new([5; 96]),

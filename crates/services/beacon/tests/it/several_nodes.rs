@@ -368,11 +368,46 @@ async fn node_with_offline_client_or_old_head_is_second_choice() {
         let second = FakeNode::healthy().await;
         first.change(SYNCING, |body| body["data"][field] = value);
         let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
-        assert!(data(&nodes).await.is_ok());
-        assert_eq!((first.seen(DATA).len(), second.seen(DATA).len()), (0, 1), "{field}");
+        let old_head = Root::new([0x11; 32]);
+        first.change(DATA, |body| body["data"]["beacon_block_root"] = json!(old_head));
+        assert!(duties(&nodes).await.is_ok());
+        assert_eq!((first.seen(DUTIES).len(), second.seen(DUTIES).len()), (0, 1), "{field}");
+        assert_ne!(data(&nodes).await.unwrap().beacon_block_root, old_head, "{LATE} {field}");
         second.script(DATA, [Act::Say(503, String::new())]);
-        assert!(data(&nodes).await.is_ok());
-        assert_eq!(first.seen(DATA).len(), 1, "{field}: better than none");
+        let head = data(&nodes).await.unwrap().beacon_block_root;
+        assert_eq!(head, old_head, "{field}: better than none");
+    }
+}
+
+// Shows: beacon-node-disagreement
+#[tokio::test]
+async fn headers_show_whether_a_node_is_only_behind() {
+    let [old_head, other, target] = [0x11, 0x22, 0x55].map(|byte| Root::new([byte; 32]));
+    let header = |root: Root, slot: u64| {
+        let message = json!({ "slot": slot.to_string(), "parent_root": Root::new([0; 32]) });
+        let data = json!({ "root": root, "canonical": true, "header": { "message": message } });
+        respond(200, &json!({ "data": data }))
+    };
+    for (name, in_its_slot, target_slot, is_attested) in [
+        ("on the same chain", header(old_head, 30), 32, true),
+        ("on another chain", header(other, 30), 32, false),
+        ("the target is older", header(old_head, 30), 29, false),
+        ("unknown", Act::Say(500, String::new()), 32, false),
+    ] {
+        let behind = FakeNode::healthy().await;
+        behind.change(SYNCING, |body| body["data"]["head_slot"] = json!("30"));
+        behind.change(DATA, |body| {
+            body["data"]["beacon_block_root"] = json!(old_head);
+            body["data"]["target"]["root"] = json!(old_head);
+        });
+        let ahead = FakeNode::healthy().await;
+        ahead.change(DATA, |body| body["data"]["target"]["root"] = json!(target));
+        ahead.script("/eth/v1/beacon/headers/30", [in_its_slot]);
+        ahead.script(&format!("/eth/v1/beacon/headers/{target}"), [header(target, target_slot)]);
+
+        let (nodes, _) = connected(&[behind.url(), ahead.url()], Timeouts::default()).await;
+        let attested = data(&nodes).await.ok().map(|data| data.target.root);
+        assert_eq!(attested, is_attested.then_some(target), "{LATE} {name}");
     }
 }
 

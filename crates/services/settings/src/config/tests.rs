@@ -22,7 +22,7 @@ fn example(key: &str) -> (String, String) {
         "beacon-nodes" | "relays" | "builder-urls" => {
             "https://a.example,https://b.example https://c.example"
         }
-        "execution-client" | "obol-api" | "ssv.directory" => "https://a.example/v1",
+        "execution-client" | "log-client" | "obol-api" | "ssv.directory" => "https://a.example/v1",
         "listen" | "metrics" | "validator-api" | "ssv.listen" | "ssv.ceremonies" => {
             "127.0.0.1:4001"
         }
@@ -402,6 +402,7 @@ async fn waiting_node_applies_changes_at_once_but_keeps_the_signer_of_its_comman
     let handle = SettingsHandle::new(home.path(), in_effect);
 
     let changed = handle.changed();
+    assert_eq!(handle.in_effect().graffiti, "", "a default would mark every block");
     handle.change_config(request("graffiti", Some("ours")), Vec::new()).await.unwrap();
     handle.change_config(request("validator-api", None), Vec::new()).await.unwrap();
     changed.await;

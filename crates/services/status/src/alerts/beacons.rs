@@ -1,5 +1,5 @@
 //! Checks the node's beacon nodes for problems that need an alert: none of them is usable, one is
-//! down or slow, or their blocks can't be read.
+//! down or slow, they disagree, or their blocks can't be read.
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::beacons::{BeaconExcuse, BeaconState, BeaconView};
@@ -12,6 +12,8 @@ use super::engine::{AlertEngine, AlertVerdict, Cause, Delays, Finding};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 
 const BEACON_DOWN: Delays = Delays { raise_ms: 2 * MINUTE_MS, clear_ms: 2 * MINUTE_MS };
+/// Long enough for the brief differences after a late block or a reorg.
+const BEACONS_DISAGREE: Delays = Delays { raise_ms: MINUTE_MS, clear_ms: MINUTE_MS };
 const BEACON_SLOW: Delays = Delays { raise_ms: 5 * MINUTE_MS, clear_ms: 2 * MINUTE_MS };
 /// How long after a wrong clock has been corrected it can still explain why a beacon node refuses
 /// requests. By then, the beacon node has either served another request, or its refusals have
@@ -65,6 +67,15 @@ impl AlertEngine {
         let all_down = self.may_exist(&none_usable);
         findings.push(none_usable);
         findings.push(unreadable_blocks(view).suppressed_if(all_down));
+        findings.push(Finding {
+            cause: Cause::BeaconNodesDisagree,
+            cluster: None,
+            kind: AlertKind::OtherChain,
+            severity: Severity::Warning,
+            verdict: AlertVerdict::bad_if(Some(beacons.iter().any(|beacon| beacon.dissents))),
+            delays: BEACONS_DISAGREE,
+            explained: all_down,
+        });
 
         for beacon in beacons {
             let url = beacon.url.clone();

@@ -103,6 +103,7 @@ pub(super) enum Cause {
     NoBeaconNode,
     BeaconNodeDown(String),
     BeaconNodeSlow(String),
+    BeaconNodesDisagree,
     BlocksUnreadable,
     ChannelFails(u32),
     LeftOut(String),

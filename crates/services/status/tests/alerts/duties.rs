@@ -228,6 +228,24 @@ fn without_any_duty_no_alert_about_duties_ends() {
     assert_eq!(owner.told.last().map(|(what, ..)| *what), Some("resolved"));
 }
 
+// Shows: beacon-node-disagreement
+#[test]
+fn beacon_node_that_disagrees_for_a_minute_raises_an_alert() {
+    let mut owner = Owner::with_validators(1);
+    let mut now_ms = 0;
+    for (dissents, seconds, told) in
+        [(true, 24, false), (false, 120, false), (true, 70, true), (false, 70, false)]
+    {
+        owner.view.beacons[0].dissents = dissents;
+        for _ in 0..seconds {
+            now_ms += 1_000;
+            let _told = owner.engine.update(now_ms, &owner.view);
+        }
+        let is_raised = owner.engine.current().iter().any(|it| it.kind.code() == "other_chain");
+        assert_eq!(is_raised, told, "after {now_ms} ms");
+    }
+}
+
 // Shows: other-chain-proposal
 #[test]
 fn second_duty_for_another_chain_raises_an_alert() {

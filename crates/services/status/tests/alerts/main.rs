@@ -115,6 +115,7 @@ impl Owner {
             forks_ms: Vec::new(),
             fork_names: Default::default(),
             unknown_fork_ms: None,
+            dissents: false,
         };
         let network = NetworkView {
             name: "hoodi".into(),
