@@ -49,7 +49,7 @@ use crate::presence::Presence;
 use crate::seats::Committee;
 use crate::task::{SigningItem, Task, ValidatorId};
 use crate::timing::{resend_time, round_end, selection_time, silent_leader_deadline};
-use crate::value::{ConsensusValue, TargetCheck};
+use crate::value::ConsensusValue;
 use crate::wire::{PartialSignatureMessage, PartialSignatureMessages};
 
 /// Settings of an operator.
@@ -108,8 +108,8 @@ pub(crate) struct DutyRunner {
     round_ends: Option<UnixMillis>,
     /// When to end the round early if its leader seems to be offline.
     leader_check_at: Option<UnixMillis>,
-    /// How closely a proposal's target checkpoint must match ours in the current round.
-    target_check: TargetCheck,
+    /// The latest round whose proposal this operator has objected to, and since when.
+    objection: Option<(Round, UnixMillis)>,
     /// Set while the work on the selection proofs is postponed.
     postponed_selection: Option<PostponedSelection>,
     /// When to combine the partial signatures of the sync committee messages.
@@ -189,7 +189,7 @@ impl DutyRunner {
             consensus,
             round_ends: None,
             leader_check_at: None,
-            target_check: TargetCheck::EpochAndRoot,
+            objection: None,
             postponed_selection: postponed,
             sync_messages_at: None,
             fetch_at,
@@ -489,9 +489,6 @@ impl DutyRunner {
             Some(consensus) => input(consensus),
             None => Vec::new(),
         };
-        if steps.iter().any(|step| matches!(step, Step::Began(_))) {
-            self.target_check = self.target_check_for_new_round(context);
-        }
         steps.extend(self.answer_proposal(context));
 
         for step in steps {
@@ -525,7 +522,7 @@ impl DutyRunner {
         let leader = consensus.leader(round);
 
         self.track_outcome(context);
-        let checked = self.check_value(context.spec, value, TargetCheck::EpochOnly);
+        let checked = self.check_value(context.spec, value);
         for (duty, _) in self.task.duties(self.id.slot) {
             let Some(outcome) = context.outcomes.get_mut(duty) else { continue };
             outcome.record_stage(Stage::Sign, checked.as_ref().err().map(ToString::to_string));

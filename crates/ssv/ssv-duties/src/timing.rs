@@ -134,17 +134,17 @@ pub(crate) fn silent_leader_deadline(
     Some(spec.slot_start(slot).saturating_add(spec.slot_ms() / 24))
 }
 
-/// Whether a round that begins at `now` starts so long before the first round's timeout that it
-/// takes the first round's place. A small margin excludes the case where the other operators'
-/// timers merely expired a moment before ours.
-pub(crate) fn begins_early(
+/// When to ask the beacon nodes for a slot's attestation data again, because they may have been a
+/// block late. The pauses double from `since`, and end a slot after the attestation was due.
+pub(crate) fn next_recheck(
     spec: &ChainSpec,
-    role: RunnerRole,
     slot: Slot,
+    since: UnixMillis,
     now: UnixMillis,
-) -> bool {
-    let clock_offset_ms = spec.slot_ms() / 24;
-    now.saturating_add(clock_offset_ms) < round_end(spec, role, slot, Round::FIRST.get(), now)
+) -> Option<UnixMillis> {
+    let due = spec.due(Duty::attester(slot));
+    let at = now.saturating_add(now.millis_since(since).max(spec.slot_ms() / 48));
+    if at < due.saturating_add(spec.slot_ms()) { Some(at) } else { None }
 }
 
 /// The round that a committee would be in at `now` if it never reached a decision. Returns `None`

@@ -48,15 +48,6 @@ pub enum ConsensusValue {
     Contributions(Vec<Arc<ContributionAndProof>>),
 }
 
-/// How closely a proposed target checkpoint must match our own beacon node's.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum TargetCheck {
-    /// The whole checkpoint must match.
-    EpochAndRoot,
-    /// The epoch must match, but the root may differ.
-    EpochOnly,
-}
-
 /// Why this operator doesn't support a value, or doesn't sign it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ValueRejection {
@@ -78,15 +69,6 @@ pub enum ValueRejection {
     PayloadRootMismatch,
     /// The source or target differs from our own beacon node's.
     OtherCheckpoints,
-    /// The source has the same epoch as our own beacon node's, but another root.
-    OtherSourceRoot,
-    /// The source or target has another epoch than our own beacon node's.
-    OtherEpochs {
-        /// Source epoch of our own beacon node.
-        own_source: Epoch,
-        /// Source epoch of the proposal.
-        proposed_source: Epoch,
-    },
     /// The beacon vote's checkpoints or index are impossible in its slot.
     InvalidVote {
         /// Epoch of the source.
@@ -118,11 +100,6 @@ impl fmt::Display for ValueRejection {
                 f.write_str("the root of the payload does not fit the block's builder")
             }
             Self::OtherCheckpoints => f.write_str("our beacon node has another source or target"),
-            Self::OtherSourceRoot => f.write_str("our beacon node has justified another block"),
-            Self::OtherEpochs { own_source, proposed_source } => write!(
-                f,
-                "our beacon node has the source epoch {own_source}, the proposal {proposed_source}"
-            ),
             Self::InvalidVote { source, target, index, slot } => write!(
                 f,
                 "source {source}, target {target} and index {index} do not fit slot {slot}"
@@ -254,23 +231,11 @@ impl ConsensusValue {
 
     /// Compares a proposed beacon vote with the one from our own beacon node, and returns the
     /// objection if there is one. Their heads may differ. Other kinds of value aren't compared.
-    pub fn mismatch_with(&self, own: &Self, target: TargetCheck) -> Option<ValueRejection> {
+    pub fn mismatch_with(&self, own: &Self) -> Option<ValueRejection> {
         let (Self::BeaconVote(proposed), Self::BeaconVote(own)) = (self, own) else { return None };
 
         let checkpoints_differ = proposed.source != own.source || proposed.target != own.target;
-        if target == TargetCheck::EpochAndRoot && checkpoints_differ {
-            return Some(ValueRejection::OtherCheckpoints);
-        }
-        if proposed.source.epoch == own.source.epoch && proposed.source.root != own.source.root {
-            return Some(ValueRejection::OtherSourceRoot);
-        }
-        if proposed.source.epoch != own.source.epoch || proposed.target.epoch != own.target.epoch {
-            return Some(ValueRejection::OtherEpochs {
-                own_source: own.source.epoch,
-                proposed_source: proposed.source.epoch,
-            });
-        }
-        None
+        if checkpoints_differ { Some(ValueRejection::OtherCheckpoints) } else { None }
     }
 }
 

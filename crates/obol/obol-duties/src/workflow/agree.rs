@@ -243,10 +243,11 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         let members: Vec<DutyMember> = active.members.keys().copied().collect();
 
-        // We refuse a block that breaks our payment rules even though it's decided. The operators
-        // that decided it can sign it without us.
+        // We refuse a block that breaks our payment rules, or an attestation to another chain, even
+        // though it's decided. The operators that decided it can sign it without us.
         let violation =
-            payment_violation(&self.spec, &self.cluster, self.payment_rules(duty.slot), &agreed);
+            payment_violation(&self.spec, &self.cluster, self.payment_rules(duty.slot), &agreed)
+                .or_else(|| self.checkpoint_objection(duty, &agreed));
         let mut messages = Vec::new();
         for member in members {
             let omission_reason = || "the decided value omits this validator".to_owned();

@@ -246,6 +246,17 @@ impl<D: DutyProtocol> Workflow<D> {
         to_match.map(|(_, attestation)| attestation.data).collect()
     }
 
+    /// Objects to a decided attestation if our own beacon nodes have reported another source or
+    /// target.
+    pub(super) fn checkpoint_objection(&self, duty: Duty, agreed: &AgreedValue) -> Option<String> {
+        let ChainView::Seen(own) = self.active_duties.get(&duty)?.own_chain_view else {
+            return None;
+        };
+        let to_match = self.attestations_to_match(duty.slot, agreed);
+        let conflicting = to_match.iter().find(|data| !have_same_checkpoints(&own, data))?;
+        Some(describe_difference(&own, conflicting))
+    }
+
     /// Objects to a proposal that includes a validator whose attestation is due in another slot.
     /// Deciding it would block that validator's real attestation on any operator that restarts,
     /// because the operator can't know whether it signed the decided one.

@@ -80,6 +80,22 @@ fn other_checkpoint_is_not_supported_but_other_head_is() {
     }
 }
 
+// Shows: checkpoint-check
+#[test]
+fn decision_against_our_beacon_nodes_is_not_signed() {
+    for (name, seen, is_signed) in [
+        ("another head", changed(|data| data.beacon_block_root = Root::new([9; 32])), true),
+        ("another target", changed(|data| data.target.root = Root::new([9; 32])), false),
+        ("another source", changed(|data| data.source.epoch = Epoch::new(0)), false),
+    ] {
+        let mut operator = Operator::on_duty(SLOT, 1);
+        let _ = operator.step(beacon_node_has(seen));
+        let outputs = operator.decide(SLOT, &value(SLOT, 1, 1));
+        let signs = outputs.iter().any(|output| matches!(output, Output::Sign(_)));
+        assert_eq!(signs, is_signed, "{name}");
+    }
+}
+
 // Shows: votes-without-duty
 #[test]
 fn proposal_with_validator_of_another_slot_is_not_supported() {

@@ -181,6 +181,9 @@ impl DutyRunner {
                 Some(value)
             }
             Err(failure) => {
+                if matches!(failure, BeaconFailure::Split(_)) {
+                    self.schedule_recheck(context);
+                }
                 self.report_fetch_failure(failure, context);
                 None
             }

@@ -6,15 +6,14 @@
 //! separately, so that one validator's history can't stop the others.
 
 use hearth_duties::DutyEvent;
-use hearth_qbft::Round;
-use hearth_types::ChainSpec;
+use hearth_types::{ChainSpec, Duty};
 
 use super::{Context, DutyRunner};
 use crate::address::RunnerRole;
 use crate::consensus::Step;
 use crate::output::Output;
-use crate::timing::begins_early;
-use crate::value::{ConsensusValue, TargetCheck, ValueRejection};
+use crate::timing::next_recheck;
+use crate::value::{ConsensusValue, ValueRejection};
 
 impl DutyRunner {
     /// Decodes a value, and compares it with our own beacon node's value, if we have one yet. An
@@ -23,28 +22,26 @@ impl DutyRunner {
         &self,
         spec: &ChainSpec,
         value: &[u8],
-        target: TargetCheck,
     ) -> Result<ConsensusValue, ValueRejection> {
         let agreed = ConsensusValue::read(spec, self.id.slot, &self.task, value)?;
         if let Some(own) = &self.own_value
-            && let Some(objection) = agreed.mismatch_with(own, target)
+            && let Some(objection) = agreed.mismatch_with(own)
         {
             return Err(objection);
         }
         Ok(agreed)
     }
 
-    /// How strictly to check the target in the round that has just begun. A wrong target root costs
-    /// the attestations, so at first it must match ours. Once the first round's time is up, another
-    /// root is accepted, because beacon nodes can disagree after a late block.
-    pub(super) fn target_check_for_new_round(&self, context: &Context<'_>) -> TargetCheck {
-        let is_first_round =
-            self.consensus.as_ref().is_some_and(|consensus| consensus.round() == Round::FIRST);
-        if is_first_round || begins_early(context.spec, self.id.role, self.id.slot, context.now) {
-            TargetCheck::EpochAndRoot
-        } else {
-            TargetCheck::EpochOnly
+    /// Asks the beacon nodes for the beacon vote again soon, unless the committee has decided.
+    pub(super) fn schedule_recheck(&mut self, context: &Context<'_>) {
+        if self.round_ends.is_none() {
+            return;
         }
+
+        let Context { spec, now, .. } = *context;
+        let slot = self.id.slot;
+        let since = self.objection.map_or(spec.due(Duty::attester(slot)), |(_, since)| since);
+        self.fetch_at = self.fetch_at.into_iter().chain(next_recheck(spec, slot, since, now)).min();
     }
 
     /// Checks the leader's proposal, if one is waiting. Returns our PREPARE if we support it.
@@ -57,14 +54,25 @@ impl DutyRunner {
             return None;
         }
 
-        let objection = self.check_value(context.spec, &value, self.target_check).err();
-        let is_valid = objection.is_none();
-        if let Some(objection) = objection
-            && let Some(&(duty, _)) = self.task.duties(self.id.slot).first()
-        {
-            let reason = objection.to_string();
-            context.out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
+        let Err(objection) = self.check_value(context.spec, &value) else {
+            return self.consensus.as_mut()?.prepare_if_valid(true);
+        };
+
+        let round = self.consensus.as_ref()?.round();
+        if self.objection.is_none_or(|(objected_in, _)| objected_in != round) {
+            self.objection = Some((round, context.now));
+            if let Some(&(duty, _)) = self.task.duties(self.id.slot).first() {
+                let reason = objection.to_string();
+                let withheld = DutyEvent::PrepareWithheld { duty, leader, reason };
+                context.out.push(Output::Report(withheld));
+            }
         }
-        self.consensus.as_mut()?.prepare_if_valid(is_valid)
+
+        // Our beacon nodes may only be a block late, so the proposal stays open.
+        if objection == ValueRejection::OtherCheckpoints {
+            self.schedule_recheck(context);
+            return None;
+        }
+        self.consensus.as_mut()?.prepare_if_valid(false)
     }
 }

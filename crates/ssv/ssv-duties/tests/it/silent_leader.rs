@@ -240,7 +240,42 @@ fn early_round_supports_no_other_target() {
     world.chain.reorg(3, true);
     // The leader of the second round.
     world.programs[3].view.old_history = true;
-    assert_eq!(vote(&mut world, 10), (3, SECOND_END_MS));
+    run_into(&mut world, 10, BLOCK_MS);
+    for program in [0, 1, 3] {
+        world.tell(program, News::Input(Input::BlockArrived(Slot::new(10))));
+    }
+    run_into(&mut world, 10, SECOND_END_MS - STEP_MS);
+    assert_eq!(decided_round(&world.programs[0].reports, 10, DutyKind::Attester), None);
+
+    // It's needed for a quorum, and supports the third leader once its beacon node agrees.
+    world.programs[3].view.old_history = false;
+    run_into(&mut world, 10, SECOND_END_MS + 5 * STEP_MS);
+    assert_eq!(decided_round(&world.programs[0].reports, 10, DutyKind::Attester), Some(3));
+}
+
+// Shows: checkpoint-check
+#[test]
+fn no_round_supports_another_target() {
+    let mut world = world(1, 4, 4);
+    world.run_to(10);
+    world.chain.reorg(3, true);
+    // The leaders of the first two rounds.
+    (2..4).for_each(|program| world.programs[program].view.old_history = true);
+    run_into(&mut world, 10, SECOND_END_MS + 3_000);
+    let decided = |it: &crate::world::Program| decided_round(&it.reports, 10, DutyKind::Attester);
+    assert_eq!(world.programs.iter().find_map(decided), None);
+}
+
+#[test]
+fn operators_whose_beacon_nodes_were_late_ask_again_and_support_the_first_round() {
+    let mut world = world(1, 4, 4);
+    world.run_to(10);
+    world.chain.reorg(3, true);
+    let lag = |world: &mut World, after_ms: u64| {
+        (0..2).for_each(|late| world.programs[late].view.old_history = after_ms <= BLOCK_MS);
+    };
+    let (round, after_ms) = vote_with(&mut world, 10, &[BLOCK_MS; 4], lag);
+    assert!(round == 1 && (BLOCK_MS + 1..2_000).contains(&after_ms), "{round} at {after_ms} ms");
 }
 
 #[test]

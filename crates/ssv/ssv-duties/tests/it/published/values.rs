@@ -3,7 +3,7 @@
 use hearth_ssv_duties::wire::{
     Decode, Encode, ValidatorConsensusData, ValidatorDuty, bounded_list,
 };
-use hearth_ssv_duties::{ConsensusValue, TargetCheck, Task};
+use hearth_ssv_duties::{ConsensusValue, Task};
 use hearth_testkit::bytes;
 use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, CommitteeIndex, Epoch, ExecutionAddress, ForkName,
@@ -233,6 +233,5 @@ fn judges_vote(case: &Value) -> bool {
         &Task::BeaconVote(Vec::new(), Vec::new()),
         &base64(&case["Input"]),
     );
-    read.is_ok_and(|read| read.mismatch_with(&own, TargetCheck::EpochAndRoot).is_none())
-        == (case["ExpectedErrorCode"] == 0)
+    read.is_ok_and(|read| read.mismatch_with(&own).is_none()) == (case["ExpectedErrorCode"] == 0)
 }
