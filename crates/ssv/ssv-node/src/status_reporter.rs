@@ -242,7 +242,7 @@ impl StatusReporter {
             }
 
             metrics.readiness(&readiness);
-            events.send(ClusterEvent::SigningReadiness(readiness));
+            events.send(ClusterEvent::SigningReadiness(readiness, clock::now()));
             events.send(ClusterEvent::WatchFailure(operator.read_failure()));
             events.send(ClusterEvent::SignedElsewhere(operator.stopped_in_committee(*id)));
             events.send(ClusterEvent::DoppelgangerWaits(operator.doppelganger_waits(*id, epoch)));

@@ -203,7 +203,7 @@ impl Driver {
         }
 
         self.metrics.readiness(&readiness);
-        self.status_sender.send(ClusterEvent::SigningReadiness(readiness));
+        self.status_sender.send(ClusterEvent::SigningReadiness(readiness, clock::now()));
     }
 
     /// Asks the signer to store the fence, if an update is due. The consensus decisions that peers

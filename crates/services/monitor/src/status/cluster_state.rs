@@ -273,7 +273,13 @@ impl ClusterState {
                     self.obstacles.insert(obstacle, error);
                 }
             }
-            ClusterEvent::SigningReadiness(readiness) => {
+            ClusterEvent::SigningReadiness(readiness, changed_at) => {
+                // A wait lasted until the gate changed, whenever the view was last updated.
+                let changed_at = changed_at.min(now);
+                if self.readiness.is_some_and(|(earlier, _)| !earlier.is_wait_over()) {
+                    self.show_wait(cluster, spec, changed_at);
+                }
+
                 if let SigningReadiness::Waiting { last, .. } = readiness {
                     self.epochs.wait_until(last);
                 }
@@ -289,7 +295,7 @@ impl ClusterState {
                         Some((SigningReadiness::Watching { attested: false }, since)),
                         SigningReadiness::Watching { attested: false },
                     ) => since,
-                    _ => now,
+                    _ => changed_at,
                 };
                 self.readiness = Some((readiness, since));
             }
@@ -618,18 +624,18 @@ mod tests {
         let mut state = ClusterState::new(membership);
         let last = Epoch::new(1);
         for (event, expected) in [
-            (ClusterEvent::SigningReadiness(SigningReadiness::Ready), None),
+            (ClusterEvent::SigningReadiness(SigningReadiness::Ready, now), None),
             (ClusterEvent::Rejected(operator(0)), None),
             (ClusterEvent::Rejected(operator(1)), Some("rejecting it")),
             (
-                ClusterEvent::SigningReadiness(SigningReadiness::Waiting {
-                    gap: HistoryGap::Renewed,
-                    last,
-                }),
+                ClusterEvent::SigningReadiness(
+                    SigningReadiness::Waiting { gap: HistoryGap::Renewed, last },
+                    now,
+                ),
                 Some("it has new key shares"),
             ),
             (ClusterEvent::AwaitedOperators(vec![2]), Some("waiting for operator 2")),
-            (ClusterEvent::SigningReadiness(SigningReadiness::Ready), Some("rejecting it")),
+            (ClusterEvent::SigningReadiness(SigningReadiness::Ready, now), Some("rejecting it")),
             (ClusterEvent::Connected(operator(1), "/ip4/10.0.0.2/tcp/3610".into()), None),
         ] {
             state.apply_event(&mut cluster, event, Some(&spec), now);
@@ -658,7 +664,10 @@ mod tests {
         let mut state = ClusterState::new(membership);
         for (event, expected) in [
             (
-                ClusterEvent::SigningReadiness(SigningReadiness::Watching { attested: false }),
+                ClusterEvent::SigningReadiness(
+                    SigningReadiness::Watching { attested: false },
+                    UnixMillis::new(0),
+                ),
                 "is synced",
             ),
             (ClusterEvent::WatchFailure(Some("status 500".into())), "status 500"),
@@ -690,7 +699,8 @@ mod tests {
         let start = UnixMillis::new(1_000_000_000);
         let before = start.saturating_sub(1);
         let waiting = |gap| {
-            ClusterEvent::SigningReadiness(SigningReadiness::Waiting { gap, last: Epoch::new(1) })
+            let readiness = SigningReadiness::Waiting { gap, last: Epoch::new(1) };
+            ClusterEvent::SigningReadiness(readiness, before)
         };
         for (name, event, expected) in [
             ("unknown plan", waiting(HistoryGap::Renewed), false),

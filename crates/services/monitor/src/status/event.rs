@@ -123,8 +123,9 @@ pub struct FollowedChain {
 pub enum ClusterEvent {
     /// An error keeps this node from signing. `None` means that it's resolved.
     Obstacle(SigningObstacle, Option<String>),
-    /// Whether slashing protection allows signing, and if not, what it's waiting for.
-    SigningReadiness(SigningReadiness),
+    /// Whether slashing protection allows signing, and if not, what it's waiting for. The time is
+    /// when the signing gate said so, which can be well before the event is handled.
+    SigningReadiness(SigningReadiness, UnixMillis),
     /// Why doppelganger protection's latest request for past attestations failed. `None` if it
     /// succeeded.
     WatchFailure(Option<String>),

@@ -209,7 +209,7 @@ async fn votes_of_an_old_client_reach_no_metric() {
     ] {
         let duty = Duty::attester(Slot::new(epoch * SLOTS + 1));
         let now = spec().slot_start(duty.slot);
-        node.task.handle_cluster(ID, ClusterEvent::SigningReadiness(readiness), now);
+        node.task.handle_cluster(ID, ClusterEvent::SigningReadiness(readiness, now), now);
         node.simulate(epoch * SLOTS..(epoch + 1) * SLOTS + 1, false);
 
         let on_chain = OnChain {

@@ -125,15 +125,17 @@ impl ClusterState {
             self.duty_log.wait_period = Some(since..=now);
         }
 
-        // During a handover, all duties so far are attributed to the previous client. But if the
+        // During a handover, all duties so far are attributed to the previous client. But once the
         // wait overruns without any sign of that client, the missed duties are the cluster's own.
-        let is_handover = self.wait.is_some_and(|wait| {
+        if let Some(wait) = self.wait
+            && wait.cause == Cause::EarlierProgram
+        {
             let saw_old_client = old_client_still_signs || self.sees_attestations();
-            wait.cause == Cause::EarlierProgram
-                && (saw_old_client || self.is_in_time(wait, spec, now))
-        });
-        if is_handover {
-            self.duty_log.foreign_period = Some(UnixMillis::new(0)..=now);
+            let until = if saw_old_client { now } else { now.min(self.overdue_at(wait, spec)) };
+            // The previous client may have been seen earlier in the overrun.
+            let known_until = self.duty_log.foreign_period.as_ref().map(|period| *period.end());
+            let until = known_until.map_or(until, |known| known.max(until).min(now));
+            self.duty_log.foreign_period = Some(UnixMillis::new(0)..=until);
         } else if cluster.another_signs && self.duty_log.has_foreign_vote(since) {
             // A suspicion isn't enough here, because the gate may have seen the cluster's own
             // attestations from before the wait.
@@ -247,13 +249,13 @@ impl ClusterState {
             }
         };
         let has_operators = has_enough_peers && self.rejecting.len() <= self.spare_operators;
-        self.is_in_time(wait, spec, now) && has_operators && self.is_only_held_by_signing_gate()
+        now < self.overdue_at(wait, spec) && has_operators && self.is_only_held_by_signing_gate()
     }
 
-    fn is_in_time(&self, wait: Wait, spec: &ChainSpec, now: UnixMillis) -> bool {
+    fn overdue_at(&self, wait: Wait, spec: &ChainSpec) -> UnixMillis {
         let report_ms =
             if self.sees_attestations() { 0 } else { REPORT_SLOTS.saturating_mul(spec.slot_ms()) };
-        now < wait.until.saturating_add(report_ms)
+        wait.until.saturating_add(report_ms)
     }
 
     /// The text that tells the user why the node is waiting, and until when.

@@ -21,6 +21,11 @@ const fn waiting(gap: HistoryGap, last: u64) -> SigningReadiness {
     SigningReadiness::Waiting { gap, last: Epoch::new(last) }
 }
 
+/// The signing gate's report from a slot.
+fn gate(slot: u64, readiness: SigningReadiness) -> ClusterEvent {
+    ClusterEvent::SigningReadiness(readiness, spec().slot_start(Slot::new(slot)))
+}
+
 fn key(number: u8) -> ValidatorPubkey {
     ValidatorPubkey::new([number; 48])
 }
@@ -52,7 +57,7 @@ impl Node {
         let now = spec.slot_start(Slot::new(slot));
         self.state.apply_event(
             &mut self.view,
-            ClusterEvent::SigningReadiness(readiness),
+            ClusterEvent::SigningReadiness(readiness, now),
             Some(&spec),
             now,
         );
@@ -197,12 +202,31 @@ fn program_that_keeps_signing_ends_the_calm_and_its_votes_never_count() {
 #[test]
 fn duty_of_a_handover_never_counts_even_if_it_ends_before_the_view_is_updated() {
     let mut node = Node::new(FEATURES);
-    node.apply(START, ClusterEvent::SigningReadiness(ASKING));
+    node.apply(START, gate(START, ASKING));
     node.fail(Duty::attester(Slot::new(START + 1)));
 
     node.is_calm(START + 3, ASKING);
     node.fail(Duty::attester(Slot::new(START + SLOTS)));
     assert_eq!(node.listed(), [0; 0]);
+}
+
+#[test]
+fn handover_ends_when_the_gate_opened_however_late_the_view_is_updated() {
+    const OPENS: u64 = 13 * SLOTS;
+    for (name, last_update, handled) in [
+        ("the view is old", START + 2, OPENS),
+        ("the gate's report is old", OPENS + 9, OPENS + 9),
+        ("both are", START + 2, OPENS + 9),
+    ] {
+        let mut node = Node::new(FEATURES);
+        node.is_calm(START, ASKING);
+        let updated_at = spec().slot_start(Slot::new(last_update));
+        node.state.show_wait(&mut node.view, Some(&spec()), updated_at);
+        node.apply(handled, gate(OPENS, SigningReadiness::Ready));
+
+        [OPENS - 1, OPENS + 1].into_iter().for_each(|slot| node.find_vote(slot, false));
+        assert_eq!(node.missed(), [OPENS + 1], "{name}");
+    }
 }
 
 #[test]
