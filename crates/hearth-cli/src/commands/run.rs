@@ -89,7 +89,7 @@ pub(crate) struct Arguments {
     /// Your node uploads its own partial signatures there, along with the cluster lock.
     #[arg(long, value_name = "URL")]
     obol_api: Option<String>,
-    /// Graffiti for the blocks that this node proposes, up to 32 bytes. Default: Hearth
+    /// Graffiti for the blocks that this node proposes, up to 32 bytes. Default: your beacon node's
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true, value_parser = FreeText)]
     graffiti: Option<String>,
     /// Use blocks from builders (MEV) when they pay more than locally built blocks.
@@ -324,6 +324,7 @@ fn run_node(
     // The installation holds the secret that unlocks the key shares on this computer, in a file or
     // in the system keychain.
     let installation = installation().migrate_folder();
+    installation.check_outside(data_dir)?;
     // Without a data directory, the node will refuse to run, and shouldn't leave anything behind.
     if data_dir.is_dir() && !settings.is_practice() {
         place_secret(&installation, data_dir, start.is_signed_in);

@@ -10,7 +10,7 @@
 mod keychain;
 mod migrations;
 
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use hearth_files::state::check_needed;
 use hearth_files::write::{parent, replace_private, sync_folder};
@@ -62,6 +62,14 @@ pub enum InstallationError {
     /// The key that sealed the passwords is missing.
     #[error("{}", text!("installationError.noKey", path = .0.display()))]
     NoKey(PathBuf),
+    /// Restoring the data directory would roll back the markers that are meant to reveal it.
+    #[error("{}", text!("installationError.insideData", state = state.display(), data = data.display()))]
+    InsideDataDirectory {
+        /// The state directory.
+        state: PathBuf,
+        /// The data directory.
+        data: PathBuf,
+    },
     /// The key is in the system's keychain, which didn't return it.
     #[error("{}", text!("installationError.keychain", path = note.display(), source))]
     Keychain {
@@ -121,6 +129,18 @@ impl Installation {
     /// Folder with all files of the installation.
     pub fn folder(&self) -> &Path {
         &self.folder
+    }
+
+    /// Fails if the installation is in a node's data directory, or is that directory.
+    pub fn check_outside(&self, data_dir: &Path) -> Result<(), InstallationError> {
+        // On macOS, the earlier location is the data directory. If Hearth's own move has failed,
+        // the node keeps signing, and the next start tries again.
+        let is_being_moved = self.migration_target.is_some();
+        if is_being_moved || !real_path(&self.folder).starts_with(real_path(data_dir)) {
+            return Ok(());
+        }
+        let state = self.folder.clone();
+        Err(InstallationError::InsideDataDirectory { state, data: data_dir.to_owned() })
     }
 
     /// Folder of the rollback markers.
@@ -238,9 +258,69 @@ fn create_private_all(folder: &Path) -> std::io::Result<()> {
     folder.ancestors().take(missing).try_for_each(|folder| sync_folder(parent(folder)))
 }
 
+/// Resolves the links and `..` in a path, which need not exist.
+fn real_path(path: &Path) -> PathBuf {
+    let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let mut real = PathBuf::new();
+    for component in absolute.components() {
+        if component == Component::ParentDir {
+            real.pop();
+        } else {
+            real.push(component);
+            real = real.canonicalize().unwrap_or(real);
+        }
+    }
+    real
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    // Shows: state-outside-data
+    #[cfg(unix)]
+    #[test]
+    fn state_inside_the_data_directory_is_refused_however_it_is_spelled() {
+        let top = tempfile::tempdir().unwrap();
+        let path = |name: &str| top.path().join(name);
+        for folder in ["data/deep", "other"] {
+            std::fs::create_dir_all(path(folder)).unwrap();
+        }
+        for (link, target) in [("alias", "data"), ("deep", "data/deep"), ("data/out", "other")] {
+            std::os::unix::fs::symlink(path(target), path(link)).unwrap();
+        }
+
+        for (state, data, is_allowed) in [
+            ("state", "data", true),
+            ("data-state", "data", true),
+            ("data/../state", "data", true),
+            ("data/out", "data", true),
+            (".", "data", true),
+            ("data", "data", false),
+            ("data/new/state", "data", false),
+            ("alias/state", "data", false),
+            ("data/state", "alias", false),
+            ("deep/../state", "data", false),
+            ("missing/../alias/state", "other/../data", false),
+        ] {
+            let outcome = Installation::at(path(state)).check_outside(&path(data));
+            assert_eq!(outcome.is_ok(), is_allowed, "{state} and {data}");
+        }
+    }
+
+    #[test]
+    fn usual_state_directory_is_outside_the_usual_data_directory() {
+        let home = tempfile::tempdir().unwrap();
+        let set = [("HOME", home.path()), ("LOCALAPPDATA", home.path())];
+        for (system, parent) in [
+            (System::Linux, ".local/share"),
+            (System::MacOs, "Library/Application Support"),
+            (System::Windows, ""),
+        ] {
+            let data_dir = home.path().join(parent).join(system.data_folder());
+            found(system, &set).check_outside(&data_dir).unwrap();
+        }
+    }
 
     /// Installation with these environment variables.
     fn found(system: System, set: &[(&str, &Path)]) -> Installation {
