@@ -10,7 +10,8 @@ services:
     command: run --wait-for-cluster
     environment:
       CHARON_BEACON_NODE_ENDPOINTS: ${CHARON_BEACON_NODE_ENDPOINTS:-http://beacon:5052}
-      CHARON_P2P_RELAYS: ${CHARON_P2P_RELAYS:-https://0.relay.obol.tech,https://1.relay.obol.tech}
+      # It has no default, because a relay learns your IP address, and a cluster may depend on one.
+      CHARON_P2P_RELAYS: ${CHARON_P2P_RELAYS?list your relays in .env, or leave the value empty for none. A node that ran without this variable used Obol's relays. See docs/docker.md}
       CHARON_P2P_TCP_ADDRESS: 0.0.0.0:3610
       CHARON_MONITORING_ADDRESS: 0.0.0.0:3620
       CHARON_LOG_LEVEL: ${CHARON_LOG_LEVEL:-info}

@@ -480,13 +480,14 @@ mod tests {
         let variables: Vec<(&str, &str)> = (compose.lines())
             .filter_map(|line| line.trim().split_once(": "))
             .filter(|(name, _)| name.starts_with("CHARON_"))
-            .map(|(name, value)| {
-                (
-                    name,
-                    value.split_once(":-").map_or(value, |(_, usual)| usual.trim_end_matches('}')),
-                )
+            .map(|(name, value)| match value.split_once(":-") {
+                Some((_, usual)) => (name, usual.trim_end_matches('}')),
+                None if value.starts_with('$') => (name, "https://relay.example"),
+                None => (name, value),
             })
             .collect();
+        // The owner has to choose the relays, and may choose none.
+        assert!(compose.contains("${CHARON_P2P_RELAYS?") && !compose.contains("https://"));
         let (arguments, notices) = translated("run", &variables).unwrap();
         assert_eq!(
             (arguments.split(' ').count(), notices.lines().count()),
