@@ -301,5 +301,6 @@ fn the_recorded_charon_folder_and_cluster_are_read() {
         "keys combine --cluster-dir cluster --output-dir whole --yes --password-file",
         &[password.to_str().unwrap()],
     );
-    assert!(fs::read_dir(work.path("whole")).unwrap().count() >= 2);
+    assert!(work.path("whole/keystore-0.json").exists());
+    assert!(work.path("combined-slashing-protection.json").exists());
 }
