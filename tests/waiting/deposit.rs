@@ -97,7 +97,10 @@ async fn friend_without_a_beacon_node_is_connected_has_a_name_and_waits() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rest_is_due_once_the_chain_has_the_planned_address() {
     let mut cluster = undeposited_cluster().await;
-    cluster.start();
+    let execution_client = cluster.execution_url();
+    cluster.start_with(|_, command| {
+        command.args(["--execution-client", &execution_client]);
+    });
     let mut maya = cluster.window(1).await;
     let mut sam = cluster.window(2).await;
     let all_ready = |view: &NodeView| {

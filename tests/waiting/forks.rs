@@ -52,9 +52,10 @@ fn fork(name: ForkName, epoch: Epoch) -> ScheduledFork {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn nodes_sign_after_a_new_fork_and_exit_after_an_unknown_one() {
     let mut cluster = plan().create().await;
+    let execution_client = cluster.execution_url();
     cluster.start_with(|_, command| {
         // Operators attest as soon as a block arrives, which is not the default.
-        command.arg("--early-votes");
+        command.args(["--early-votes", "--execution-client", &execution_client]);
     });
     let mut window = cluster.window(1).await;
     let done = |after: Epoch| {

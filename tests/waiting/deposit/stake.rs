@@ -206,7 +206,7 @@ async fn assert_refused(window: &mut Client, order: PrepareStakeRequest, reason:
 pub(super) async fn take_file(window: &mut Client, validator: ValidatorPubkey) -> u32 {
     let mut request = PrepareStakeRequest {
         anyway: true,
-        proof: Some(AddressProof::Waived),
+        proof: Some(AddressProof::Pasted { address: BURN_ADDRESS.into() }),
         file_for: Some(FileReceiver::Launchpad),
         ..order(StakeKind::Deposit, validator, 0)
     };
@@ -341,6 +341,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     let mut command = staker.cluster.new_command(1, Some(&urls));
     command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
     command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
+    command.args(["--execution-client", &first.execution_url()]);
     let (_node, mut window) = staker.start(1, &command).await;
 
     second.stall(true);
@@ -355,7 +356,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
         is_behind(&try_prepare(&mut window, &deposit).await.expect_err("a beacon node is behind"))
     })
     .await;
-    let proof = Some(AddressProof::Waived);
+    let proof = Some(AddressProof::Pasted { address: BURN_ADDRESS.into() });
     let by_file =
         PrepareStakeRequest { proof, file_for: Some(FileReceiver::Launchpad), ..deposit.clone() };
     assert!(is_behind(
@@ -543,8 +544,8 @@ async fn copied_keys_get_no_stake_and_no_split(staker: &Staker, mut command: Com
     let folder = staker.cluster.folder().join("solo");
     write_keystores(&folder, &[SecretKey::from_bytes(&[1; 32]).expect("a key")], "the password");
     let folder = folder.display().to_string();
-    let open =
-        OpenKeystoresRequest { folder, password: Some("the password".into()), validator: None };
+    let password = Some("the password".into());
+    let open = OpenKeystoresRequest { folder, password, ..OpenKeystoresRequest::default() };
     until("the key is left out", async || {
         let opened = window.open_keystores(open.clone()).await.expect("they open");
         opened.validators.is_empty() && opened.left_out.concat().contains(COPIED)

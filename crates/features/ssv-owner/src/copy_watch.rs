@@ -29,7 +29,7 @@ use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinError;
 use tokio::time::timeout;
-pub use verdict::{CopyVerdict, SplitRefusal};
+pub use verdict::CopyVerdict;
 
 use crate::commands::{ChainSource, Copies, Progress};
 use crate::following::{POLL_INTERVAL, accounts_to_follow};
@@ -157,16 +157,25 @@ impl CopyWatch {
         if self.cannot_be_copied(validators) {
             return CopyVerdict::Clear;
         }
+        self.check_on(self.network(), validators).await
+    }
 
+    /// Like [`Self::check`], on `network`. That's `None` while the node doesn't know its own.
+    pub async fn check_on(
+        &self,
+        network: Option<SsvNetwork>,
+        validators: &[ValidatorPubkey],
+    ) -> CopyVerdict {
         let Interests { owners, execution_client, .. } = self.interests().await;
         // The verdict that applies if no copy is known for these validators.
         let without_copy = match execution_client {
-            Some(client) => self.refresh(&client).await,
+            Some(client) => self.refresh(&client, network).await,
             None => CopyVerdict::Unavailable(text!("ssv.noExecutionClient")),
         };
         // If no read is possible, fall back on what earlier scans have found.
         if matches!(without_copy, CopyVerdict::Unavailable(_))
-            && let Err(error) = self.load_stored(Vec::from_iter(owners)).await
+            && let Some(network) = network
+            && let Err(error) = self.load_stored(Vec::from_iter(owners), network).await
         {
             return CopyVerdict::Pending(error.to_string());
         }
@@ -179,8 +188,11 @@ impl CopyWatch {
     }
 
     /// Loads the copies that a command, a failed read or a read before the last restart has found.
-    async fn load_stored(&self, owners: Vec<OwnerAddress>) -> Result<(), JoinError> {
-        let Some(network) = self.network() else { return Ok(()) };
+    async fn load_stored(
+        &self,
+        owners: Vec<OwnerAddress>,
+        network: SsvNetwork,
+    ) -> Result<(), JoinError> {
         if self.state.borrow().stored.is_some() {
             return Ok(());
         }
@@ -233,7 +245,7 @@ impl CopyWatch {
 
     /// Requests a read unless there's a recent one, and waits up to [`MAX_WAIT`] for it. Returns
     /// the verdict for validators without a known copy.
-    async fn refresh(&self, client: &str) -> CopyVerdict {
+    async fn refresh(&self, client: &str, network: Option<SsvNetwork>) -> CopyVerdict {
         let mut updates = self.state.subscribe();
         if !updates.borrow_and_update().is_recent(client) {
             self.wanted.notify_one();
@@ -246,7 +258,7 @@ impl CopyWatch {
 
         let state = updates.borrow();
         let found = state.copies.chain_id;
-        let expected = self.network().map_or(found, |network| network.chain_id);
+        let expected = network.map_or(found, |network| network.chain_id);
         match state.error() {
             Some(error) if error.is_permanent() => CopyVerdict::Unavailable(error.to_string()),
             Some(error) => CopyVerdict::Pending(error.to_string()),
@@ -325,10 +337,8 @@ impl CopyWatch {
 
     async fn interests(&self) -> Interests {
         let folder = self.folder.clone();
-        let settings = Settings {
-            execution_client: self.settings.execution_client(),
-            ..self.settings.in_effect()
-        };
+        let settings =
+            Settings { execution_client: self.settings.log_client(), ..self.settings.in_effect() };
         let read = move || {
             let (owners, execution_client) = accounts_to_follow(&folder, &settings);
             let clusters = cluster_folders(&folder).unwrap_or_default();

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use hearth_api::check::Objection;
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::lido::LidoValidator;
-use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_beacon::BeaconNodes;
@@ -97,11 +97,13 @@ pub trait Host: Send + Sync + 'static {
     /// Checks whether someone has copied these validators' key shares and registered them on SSV
     /// Network. Returns a warning, if there is one, or an objection to adding stake.
     ///
-    /// `are_own` says that all the validators belong to this node's clusters.
+    /// `are_own` says that all the validators belong to this node's clusters. A first deposit also
+    /// gets an objection if the search is impossible.
     fn check_copies(
         &self,
         keys: &[ValidatorPubkey],
         are_own: bool,
+        is_first_deposit: bool,
     ) -> impl Future<Output = Result<Option<String>, Objection>> + Send;
     /// Checks that SSV operators will run these validators with the key shares in this file.
     /// Returns the validators' fee recipients.

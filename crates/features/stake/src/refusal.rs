@@ -18,7 +18,7 @@ use crate::state::ChainState;
 
 /// Why a payment can't go ahead: either a check refuses it, or a missing response leaves it
 /// undecided.
-pub(crate) type Objection = hearth_api::payment::Objection<Refusal>;
+pub(crate) type Objection = hearth_api::check::Objection<Refusal>;
 
 /// A reason why Hearth won't prepare a transaction. `refusal/words.rs` has each one's text.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -147,6 +147,8 @@ pub(crate) enum Refusal {
     // The payer's proof of that address.
     /// The withdrawal address would have to send the deposit, which a file can't enforce.
     FileNeedsPastedAddress,
+    /// A script has waived the proof for a first deposit.
+    AddressUnproven,
     OtherAddressPasted,
     /// The proof is to send from the address, but it is a Safe or a Splits contract.
     AddressCannotSend,
@@ -174,7 +176,17 @@ pub(crate) enum Refusal {
 
     // Splitting the keys of existing validators into key shares.
     AlreadyInCluster,
+    SplitWithoutBeaconNode,
+    SplitWithoutExecutionClient,
     SplitWithoutFinality,
+    /// The network is mainnet, and Gloas isn't active yet.
+    SplitBeforeGloas,
+    /// The plan has another network or withdrawal address than the validators.
+    SplitHasOtherPlan,
+    /// Some of the plan's validators can't be split, for these reasons.
+    SplitLeavesOut {
+        reasons: String,
+    },
     SplitHasOtherAddress {
         address: ExecutionAddress,
     },

@@ -2,22 +2,60 @@
 //! A cluster has a single withdrawal address, so they must all have the same one.
 
 use hearth_api::split::{OpenKeystoresReply, SplitValidator};
-use hearth_beacon::{ChainValidator, is_finalizing};
+use hearth_beacon::ChainValidator;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
-use hearth_types::typed::checksum_address;
+use hearth_types::typed::{checksum_address, without_prefix};
+use hearth_types::{Network, Root, ValidatorPubkey};
 
 use crate::check::OwnValidator;
 use crate::controller::Controller;
-use crate::refusal::Refusal;
+use crate::refusal::{Refusal, require};
 use crate::rules::Rule;
 use crate::state::ChainState;
+
+/// The plan of a cluster that takes over existing validators.
+pub(crate) struct SplitPlan<'a> {
+    pub(crate) keys: &'a [ValidatorPubkey],
+    pub(crate) network: &'a Network,
+    /// The withdrawal address, as the organizer entered it.
+    pub(crate) address: &'a str,
+}
+
+impl SplitPlan<'_> {
+    /// Checks the plan against one beacon node's state, and returns the chain's genesis validators
+    /// root.
+    pub(crate) fn check(&self, state: &ChainState, own: &[OwnValidator]) -> Result<Root, Refusal> {
+        let genesis = state.spec.forks.forks().first().map(|fork| fork.version);
+        require(genesis == Some(self.network.fork_version), Refusal::SplitHasOtherPlan)?;
+
+        // Before Gloas, the leader uploads each whole block, which is too slow on a home connection.
+        let is_too_early = self.network.name == "mainnet" && !state.spec.is_gloas(state.now);
+        require(!is_too_early, Refusal::SplitBeforeGloas)?;
+
+        // Without finality, the old client may have attested to another branch, and the cluster
+        // couldn't attest until the chain justifies a new checkpoint.
+        require(state.is_finalizing(), Refusal::SplitWithoutFinality)?;
+
+        let found = partition_splittable(self.keys, state, own);
+        if !found.left_out.is_empty() {
+            return Err(Refusal::SplitLeavesOut { reasons: found.left_out.join(" ") });
+        }
+
+        // Strip a network prefix, as in `eth:0x…`. Another network's prefix stays, so that the
+        // comparison fails.
+        let planned = without_prefix(self.address, self.network.chain_id).unwrap_or(self.address);
+        let is_planned =
+            found.withdrawal_address.is_some_and(|it| it.eq_ignore_ascii_case(planned.trim()));
+        require(is_planned, Refusal::SplitHasOtherPlan)?;
+        Ok(state.spec.genesis_validators_root)
+    }
+}
 
 /// Sorts `keys` into the validators that can be split, and a reason for each one that can't. The
 /// first validator that can be split decides the withdrawal address.
 pub(crate) fn partition_splittable(
     keys: &[ValidatorPubkey],
-    state: Result<&ChainState, &Refusal>,
+    state: &ChainState,
     own: &[OwnValidator],
 ) -> OpenKeystoresReply {
     let mut accepted = Vec::<&ChainValidator>::new();
@@ -26,10 +64,7 @@ pub(crate) fn partition_splittable(
         match check_splittable(*key, state, own, accepted.first().copied()) {
             Ok(validator) => accepted.push(validator),
             Err(reason) => {
-                let index = state
-                    .ok()
-                    .and_then(|state| state.validator(*key))
-                    .map(|validator| validator.index.to_string());
+                let index = state.validator(*key).map(|validator| validator.index.to_string());
                 left_out.push(text!(
                     "split.leftOut",
                     validator = index.unwrap_or_else(|| key.abbreviated()),
@@ -52,38 +87,35 @@ pub(crate) fn partition_splittable(
         compounding: accepted.iter().all(|validator| validator.compounds()),
         left_out,
         warning: None,
-        needs_fee_recipient: false,
     }
 }
 
 /// Warns if validators with this kind of withdrawal address may belong to a staking pool. A pool
 /// has its own rule for the fee recipient, and its software manages the keys.
-pub(crate) fn pool_warning(controller: &Controller) -> Option<String> {
-    let reason = match controller {
+pub(crate) fn pool_warning(controller: &Controller) -> Result<Option<String>, Refusal> {
+    match controller {
+        Controller::Unknown(_) => Err(Refusal::SplitWithoutExecutionClient),
         Controller::Contract | Controller::ManagerElsewhere | Controller::LidoElsewhere => {
-            text!("split.pool.contract")
+            Ok(Some(text!("split.pool.risks", reason = text!("split.pool.contract"))))
         }
-        Controller::Unknown(_) => text!("split.pool.unchecked"),
         // Hearth knows Lido's fee recipient.
         Controller::Lido
         | Controller::Account
         | Controller::Delegated(_)
         | Controller::Safe { .. }
         | Controller::Manager(_)
-        | Controller::Split(_) => return None,
-    };
-    Some(text!("split.pool.risks", reason))
+        | Controller::Split(_) => Ok(None),
+    }
 }
 
 /// `first_accepted` is the first validator that was accepted, whose withdrawal address the others
 /// must have.
 fn check_splittable<'a>(
     key: ValidatorPubkey,
-    state: Result<&'a ChainState, &Refusal>,
+    state: &'a ChainState,
     own: &[OwnValidator],
     first_accepted: Option<&ChainValidator>,
 ) -> Result<&'a ChainValidator, Refusal> {
-    let state = state.map_err(Clone::clone)?;
     let validator =
         state.validator(key).ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))?;
     let address = validator.address().ok_or_else(|| Refusal::by_rule(Rule::NoAddress, state))?;
@@ -105,40 +137,49 @@ fn check_splittable<'a>(
     Ok(validator)
 }
 
-/// Refuses a split if any beacon node shows that the chain isn't finalizing. The validator's old
-/// client may then have attested to another branch, and the cluster couldn't attest until the chain
-/// justifies a new checkpoint.
-pub(crate) fn require_finalizing_chain(
-    states: &[Result<ChainState, Refusal>],
-) -> Result<(), Refusal> {
-    let finalizes =
-        |state: &ChainState| is_finalizing(state.spec.epoch_of(state.finalized), state.epoch());
-    if states.iter().flatten().all(finalizes) { Ok(()) } else { Err(Refusal::SplitWithoutFinality) }
-}
-
 #[cfg(test)]
 mod tests {
-    use hearth_types::ExecutionAddress;
+    use hearth_types::{ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ScheduledFork};
 
     use super::*;
+    use crate::deposit::agreed_deposit;
+    use crate::deposit::tests::network;
+    use crate::refusal::Objection;
     use crate::testing::*;
 
     // Shows: split-bound
     #[test]
-    fn split_is_refused_if_one_beacon_node_shows_that_the_chain_does_not_finalize() {
+    fn split_is_refused_unless_every_beacon_node_shows_that_the_chain_finalizes() {
+        let hoodi = network("hoodi");
         let finalized = |epochs_ago| {
-            let state = chain();
+            let state = chain_of(&hoodi, Epoch::FAR_FUTURE);
             Ok(ChainState {
                 finalized: state.spec.first_slot(NOW.saturating_sub(epochs_ago)),
                 ..state
             })
         };
-        for (name, states, is_refused) in [
-            ("it finalizes", [finalized(2), finalized(4)], false),
-            ("one does not respond", [Err(Refusal::NoBeaconNode), finalized(2)], false),
-            ("one follows a branch without finality", [finalized(2), finalized(5)], true),
+        let silent = || Refusal::Quoted("Offline.".to_owned());
+        for (states, expected) in [
+            ([finalized(2), finalized(4)], Ok(Root::new([1; 32]))),
+            ([finalized(2), finalized(5)], Err(Objection::Refuse(Refusal::SplitWithoutFinality))),
+            ([Err(silent()), finalized(2)], Err(Objection::Unknown(silent()))),
+            ([Err(silent()), Err(silent())], Err(Objection::Unknown(silent()))),
         ] {
-            assert_eq!(require_finalizing_chain(&states).is_err(), is_refused, "{name}");
+            assert_eq!(agreed_deposit(&states, |state| check(&hoodi, state)), expected);
+        }
+    }
+
+    #[test]
+    fn key_is_split_on_mainnet_only_from_gloas_on() {
+        for (planned, on_chain, gloas, refusal) in [
+            ("mainnet", "mainnet", Epoch::FAR_FUTURE, Some(Refusal::SplitBeforeGloas)),
+            ("mainnet", "mainnet", NOW.next(), Some(Refusal::SplitBeforeGloas)),
+            ("mainnet", "mainnet", NOW, None),
+            ("hoodi", "hoodi", NOW.next(), None),
+            ("hoodi", "mainnet", NOW.next(), Some(Refusal::SplitHasOtherPlan)),
+        ] {
+            let state = chain_of(&network(on_chain), gloas);
+            assert_eq!(check(&network(planned), &state).err(), refusal, "{planned} {gloas:?}");
         }
     }
 
@@ -172,8 +213,7 @@ mod tests {
         for (change, own, reason) in cases {
             let mut state = chain();
             change(&mut state);
-            let reply =
-                partition_splittable(&[key(PLAIN), key(TARGET), key(SOURCE)], Ok(&state), own);
+            let reply = partition_splittable(&[key(PLAIN), key(TARGET), key(SOURCE)], &state, own);
             assert_eq!(
                 Vec::from_iter(reply.validators.iter().map(|it| it.pubkey)),
                 [key(PLAIN), key(SOURCE)]
@@ -188,11 +228,20 @@ mod tests {
                 reply.left_out
             );
         }
-        let unread =
-            partition_splittable(&[key(PLAIN)], Err(&Refusal::Quoted("Offline.".to_owned())), &[]);
-        assert!(
-            unread.validators.is_empty() && unread.left_out[0].ends_with("Offline."),
-            "{unread:?}"
-        );
+    }
+
+    fn check(network: &Network, state: &ChainState) -> Result<Root, Refusal> {
+        let address = &checksum_address(&OWNER);
+        SplitPlan { keys: &[key(PLAIN)], network, address }.check(state, &[])
+    }
+
+    /// The usual chain on `network`, with Gloas from this epoch on.
+    fn chain_of(network: &Network, gloas: Epoch) -> ChainState {
+        let fork = |name, epoch| ScheduledFork { name, epoch, version: network.fork_version };
+        let forks = vec![fork(ForkName::Phase0, Epoch::new(0)), fork(ForkName::Gloas, gloas)];
+        let forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap();
+        let state = chain();
+        let spec = ChainSpec::new(state.spec.genesis_time, Root::new([1; 32]), 12_000, 32, forks);
+        ChainState { spec: spec.unwrap(), ..state }
     }
 }

@@ -35,6 +35,9 @@ pub enum RunError {
     /// An Obol cluster failed to start.
     #[error(transparent)]
     Obol(ObolError),
+    /// The cluster's keys were split offline, and the search for copied key shares hasn't passed.
+    #[error("{}", text!("start.uncheckedSplit", reason = .0))]
+    UncheckedSplit(String),
     /// The SSV operator failed to start.
     #[error(transparent)]
     Ssv(OperatorError),
@@ -93,6 +96,16 @@ impl RunError {
                 | Self::Obol(ObolError::Replaced(_))
                 | Self::OtherNetwork { .. }
         )
+    }
+
+    /// Whether the node stays up and tries again if no cluster runs because of this error. The
+    /// search for copied key shares needs a running node, and can take hours.
+    pub(crate) const fn lets_node_wait(&self, stays_without_cluster: bool) -> bool {
+        match self {
+            Self::Broken(_) => false,
+            Self::UncheckedSplit(_) => true,
+            _ => stays_without_cluster,
+        }
     }
 
     /// Returns the cluster if it failed even though its files are fine, so it can still be backed

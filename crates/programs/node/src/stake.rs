@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use hearth_api::check::Objection;
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::forks::built_in_gloas_ms;
 use hearth_api::lido::LidoValidator;
-use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_api::view::ClusterView;
@@ -202,13 +202,14 @@ impl Host for StakeHost {
         &self,
         keys: &[ValidatorPubkey],
         are_own: bool,
+        is_first_deposit: bool,
     ) -> Result<Option<String>, Objection> {
         let verdict = if are_own {
             self.copy_watch.check_own(keys).await
         } else {
             self.copy_watch.check(keys).await
         };
-        verdict.for_deposit()
+        if is_first_deposit { verdict.for_first_deposit() } else { verdict.for_deposit() }
     }
 
     async fn check_registration(

@@ -87,33 +87,6 @@ pub struct NextDeposit {
     pub controller: StakeAddressReply,
 }
 
-/// A reason not to make a payment. When it's passed between feature crates, the reason is in whole
-/// sentences.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Objection<Reason = String> {
-    /// The payment would do harm.
-    Refuse(Reason),
-    /// A response that the checks need is missing or late.
-    Unknown(Reason),
-}
-
-impl<Reason> Objection<Reason> {
-    /// The reason of either kind.
-    pub fn reason(self) -> Reason {
-        match self {
-            Self::Refuse(reason) | Self::Unknown(reason) => reason,
-        }
-    }
-
-    /// Converts the reason, and keeps the kind.
-    pub fn map<Other>(self, convert: impl FnOnce(Reason) -> Other) -> Objection<Other> {
-        match self {
-            Self::Refuse(reason) => Objection::Refuse(convert(reason)),
-            Self::Unknown(reason) => Objection::Unknown(convert(reason)),
-        }
-    }
-}
-
 /// Proof that the payer means this withdrawal address.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -126,7 +99,8 @@ pub enum AddressProof {
         /// The pasted text.
         address: String,
     },
-    /// For scripts: use the plan's address without any proof. This causes a warning.
+    /// For scripts: use the plan's address without any proof. This refuses a first deposit, and
+    /// causes a warning for later ones.
     Waived,
 }
 

@@ -236,6 +236,7 @@ fn commands(staker: &Staker, link: &Link, beacon: &Server) -> Vec<Command> {
     for url in &link.urls[1..] {
         commands[0].args(["--beacon-node", url]);
     }
+    commands[0].args(["--execution-client", &beacon.execution_url()]);
     for command in &mut commands {
         command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
         command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);

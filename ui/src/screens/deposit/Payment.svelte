@@ -7,6 +7,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import MissingClient from "../shared/MissingClient.svelte";
   import type { DepositOrder, PaymentWay } from "../stake/order.svelte";
   import Requests from "../stake/Requests.svelte";
   import { waysOf } from "./deposit";
@@ -97,6 +98,7 @@
       {#if isFirst}<p class="small">{t("risk.izar")}</p>{/if}
     {/if}
   {/if}
+  {#if verdict?.kind === "unknown" && isFirst}<MissingClient />{/if}
   {#if pending.length > 0}<Requests requests={pending} />{/if}
   {#if verdict !== null && verdict.kind !== "pay" && verdict.kind !== "manager"}
     <div class="row">

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import Disclosure from "../../components/Disclosure.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { followSettings, type SettingsModel } from "../../model/settings.svelte";
@@ -16,6 +17,7 @@
   // svelte-ignore state_referenced_locally
   const settings = parentSettings ?? followSettings(useApp());
   const savedUrl = $derived(settings.reply?.settings.execution_client ?? null);
+  const logUrl = $derived(settings.reply?.settings.log_client ?? null);
 </script>
 
 <SettingsCard {settings} fields={["execution_client"]} title={t("executionClient.title")} value={savedUrl ?? undefined}>
@@ -30,5 +32,18 @@
       off={t("executionClient.off")}
       save={(addresses) => settings.change({ execution_client: addresses.join(" ") })}
     />
+    {#if settings.hasExecutionClient || logUrl !== null}
+      <Disclosure title={t("executionClient.pruned")}>
+        <p>{t("executionClient.prunedText")}</p>
+        <ListSetting
+          {settings}
+          label={t("executionClient.logAddress")}
+          hint={t("executionClient.logHint")}
+          kept={logUrl === null ? [] : [logUrl]}
+          off={t("executionClient.logOff")}
+          save={(addresses) => settings.change({ log_client: addresses.join(" ") })}
+        />
+      </Disclosure>
+    {/if}
   </div>
 </SettingsCard>

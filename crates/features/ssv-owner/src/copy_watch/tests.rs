@@ -2,6 +2,8 @@
 
 use std::sync::Mutex;
 
+use hearth_api::check::Objection;
+use hearth_api::settings::ChangeSettingsRequest;
 use hearth_home::folder::LOCK;
 use hearth_ssv_registry::{Part, Reader, Source};
 use serde_json::json;
@@ -33,7 +35,8 @@ async fn owner_is_told_of_each_copy_and_a_later_one_prevents_only_a_split() {
         let verdict = node.check(&[home.key()]).await;
         assert_eq!(verdict.for_deposit().is_ok_and(|warning| warning.is_some()), !is_first);
         assert_eq!(verdict.for_deposit().is_ok(), !is_first);
-        assert!(verdict.for_split().is_err());
+        assert_eq!(verdict.for_first_deposit(), verdict.for_deposit());
+        assert!(matches!(verdict.for_split(), Err(Objection::Refuse(_))));
         assert_eq!(node.check(&[ValidatorPubkey::new([1; 48])]).await, CopyVerdict::Clear);
     }
 }
@@ -79,7 +82,7 @@ async fn cluster_whose_events_are_lost_is_not_clear_without_a_read() {
 
 // Shows: copied-key-shares
 #[tokio::test]
-async fn cluster_with_a_pruned_or_missing_client_deposits_only_with_a_warning() {
+async fn pruned_or_missing_client_stops_a_first_deposit_but_no_later_one() {
     let home = Home::new();
     home.contract.lock().unwrap().pruned_before = u64::MAX;
     assert!(home.try_watch_cluster().await.is_err());
@@ -88,7 +91,9 @@ async fn cluster_with_a_pruned_or_missing_client_deposits_only_with_a_warning() 
     {
         let node = home.start(client);
         node.poll(true).await.unwrap_err();
-        let warning = node.check_own(&[home.key()]).await.for_deposit().unwrap().unwrap();
+        let verdict = node.check_own(&[home.key()]).await;
+        assert_unknown(verdict.for_first_deposit(), reason);
+        let warning = verdict.for_deposit().unwrap().unwrap();
         assert!(
             warning.contains("hasn't checked for copies") && warning.contains(reason),
             "{warning}"
@@ -103,14 +108,14 @@ async fn only_a_generated_key_that_was_never_seen_needs_no_events() {
     let cluster = home.folder.path().join("clusters/family");
     std::fs::create_dir_all(&cluster).unwrap();
     std::fs::write(cluster.join(LOCK), "{}").unwrap();
-    let warns =
-        async |keys: &[_]| home.start(None).check_own(keys).await.for_deposit().unwrap().is_some();
-    for (days, is_warned) in [(61, true), (59, false)] {
+    let is_refused =
+        async |keys: &[_]| home.start(None).check_own(keys).await.for_first_deposit().is_err();
+    for (days, is_too_old) in [(61, true), (59, false)] {
         let at_ms = clock::now().get() - days * 86_400_000;
         GeneratedKeys { at_ms, validators: [home.key()].into() }.keep(&cluster);
-        assert_eq!(warns(&[home.key()]).await, is_warned, "{days} days");
+        assert_eq!(is_refused(&[home.key()]).await, is_too_old, "{days} days");
     }
-    assert!(warns(&[home.key(), ValidatorPubkey::new([1; 48])]).await);
+    assert!(is_refused(&[home.key(), ValidatorPubkey::new([1; 48])]).await);
 
     [Contract::add, Contract::take_out, Contract::add_copy]
         .into_iter()
@@ -121,43 +126,47 @@ async fn only_a_generated_key_that_was_never_seen_needs_no_events() {
     assert!(node.check_own(&[home.key()]).await.for_deposit().is_err());
 
     std::fs::remove_file(Registry::in_folder(home.folder.path()).path()).unwrap();
-    assert!(warns(&[home.key()]).await, "the key stays suspect without the events");
+    assert!(is_refused(&[home.key()]).await, "the key stays suspect without the events");
 }
 
 #[tokio::test]
-async fn split_waits_for_a_failing_client_and_only_warns_without_a_usable_one() {
+async fn split_is_refused_until_a_client_has_served_all_events() {
     let home = Home::new();
-    let warning = home.start(None).check(&[home.key()]).await.for_split().unwrap().unwrap();
-    assert!(warning.contains("no execution client"), "{warning}");
+    assert_unknown(home.start(None).check(&[home.key()]).await.for_split(), "no execution client");
 
     let node = home.start(Some(&home.url));
     tokio::spawn(Arc::clone(&node).run(StatusSender::new().0));
     home.contract.lock().unwrap().age_ms = 3_600_000;
     let verdict = home.verdict_after_read(&node).await;
-    assert!(verdict.for_split().unwrap_err().to_string().contains("60 minutes old"));
-    assert!(matches!(verdict.for_deposit(), Err(hearth_api::payment::Objection::Unknown(_))));
+    assert_unknown(verdict.for_split(), "60 minutes old");
+    assert_unknown(verdict.for_deposit(), "60 minutes old");
 
     home.contract.lock().unwrap().age_ms = 0;
     home.contract.lock().unwrap().pruned_before = 100_000;
-    let warning = home.verdict_after_read(&node).await.for_split().unwrap().unwrap();
-    assert!(warning.contains("older event logs"), "{warning}");
+    assert_unknown(home.verdict_after_read(&node).await.for_split(), "set log-client");
+
+    let mut whole = home.contract.lock().unwrap().clone();
+    whole.pruned_before = 0;
+    let log_client = Some(serve(&Arc::new(Mutex::new(whole))));
+    let change = ChangeSettingsRequest { log_client, ..ChangeSettingsRequest::default() };
+    node.settings.change(change).await.unwrap();
+    assert_eq!(home.verdict_after_read(&node).await.for_split(), Ok(()));
+
+    let mainnet = SsvNetwork::by_name("mainnet");
+    let verdict = node.check_on(mainnet, &[home.key()]).await;
+    assert!(verdict.for_split().is_err(), "the client is on another chain");
 }
 
 #[tokio::test]
-async fn refusal_of_the_events_only_warns_but_a_rate_limit_delays_a_split() {
+async fn refusal_of_the_events_needs_another_client_but_a_rate_limit_only_a_wait() {
     let home = Home::new();
     home.contract.lock().unwrap().pruned_before = u64::MAX;
     for (code, is_permanent) in [(-32_601, true), (-32_000, true), (-32_005, false)] {
         home.contract.lock().unwrap().pruned_code = code;
         let node = home.start(Some(&home.url));
         tokio::spawn(Arc::clone(&node).run(StatusSender::new().0));
-        match home.verdict_after_read(&node).await.for_split() {
-            Ok(warning) => assert!(is_permanent && warning.is_some(), "{code}"),
-            Err(refusal) => {
-                let refusal = refusal.to_string();
-                assert!(!is_permanent && refusal.contains("another execution client"), "{refusal}")
-            }
-        }
+        let remedy = if is_permanent { "set log-client" } else { "Try again later" };
+        assert_unknown(home.verdict_after_read(&node).await.for_split(), remedy);
     }
     assert!(RegistryError::OtherVersion("v3.0.0".into()).is_permanent());
 }
@@ -230,6 +239,7 @@ async fn stored_copy_prevents_a_split_after_a_restart_without_usable_logs() {
         };
         let unknown = now.for_deposit().unwrap().unwrap();
         assert!(verdict.for_deposit().unwrap().unwrap().contains(&unknown), "{client:?}");
+        assert_unknown(verdict.for_first_deposit(), "set log-client");
         assert!(matches!(
             node.check(&[ValidatorPubkey::new([1; 48])]).await,
             CopyVerdict::Unavailable(_)
@@ -250,6 +260,11 @@ fn pruned_client_is_asked_again_soon_unless_that_takes_a_whole_scan() {
         };
         assert_eq!(State { latest: Some(attempt), ..State::default() }.is_recent("url"), is_recent);
     }
+}
+
+fn assert_unknown<T: std::fmt::Debug>(result: Result<T, Objection>, part: &str) {
+    let is_expected = matches!(&result, Err(Objection::Unknown(reason)) if reason.contains(part));
+    assert!(is_expected, "{part}: {result:?}");
 }
 
 /// Data folder of an owner with key shares of one validator.

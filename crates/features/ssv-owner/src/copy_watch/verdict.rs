@@ -3,12 +3,10 @@
 //!
 //! Refusals and warnings are complete sentences.
 
-use hearth_api::payment::Objection;
+use hearth_api::check::{Checked, Objection};
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
 use hearth_text::{joined, text};
-use hearth_types::ValidatorPubkey;
-use thiserror::Error;
 
 /// Result of a search for copies of some validators' key shares.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -30,19 +28,17 @@ pub enum CopyVerdict {
     Unavailable(String),
 }
 
-/// Why a validator's key must not be split into new key shares.
-#[derive(Clone, Debug, Eq, Error, PartialEq)]
-pub enum SplitRefusal {
-    /// This validator's key shares have been copied.
-    #[error("{}", text!("ssv.copies.noSplit", validator = .0.abbreviated()))]
-    Copied(ValidatorPubkey),
-    /// The search has no result yet, for this reason. A later one can succeed.
-    #[error("{}", text!("ssv.copies.pending", reason = .0))]
-    Pending(String),
-}
-
 impl CopyVerdict {
-    /// Decides whether more stake may be added. `Ok` can hold a warning for the owner.
+    /// Decides whether a validator may get its first deposit. `Ok` can hold a warning about a
+    /// harmless copy.
+    pub fn for_first_deposit(&self) -> Checked<Option<String>> {
+        let warning = self.for_deposit()?;
+        self.require_search()?;
+        Ok(warning)
+    }
+
+    /// Decides whether stake may be added to a validator that already has some. A search that is
+    /// impossible only adds a warning, because a refusal would strand that stake.
     pub fn for_deposit(&self) -> Result<Option<String>, Objection> {
         match self {
             Self::Clear => Ok(None),
@@ -53,22 +49,30 @@ impl CopyVerdict {
             Self::CopiedEarlier { copy, now } => {
                 Ok(joined([Self::Copied(*copy).for_deposit()?, now.for_deposit()?]))
             }
-            Self::Pending(reason) => Err(Objection::Unknown(text!("ssv.copies.pending", reason))),
+            Self::Pending(_) => self.require_search().map(|()| None),
             Self::Unavailable(reason) => Ok(Some(text!("ssv.copies.unknown", reason))),
         }
     }
 
     /// Decides whether the key may be split into new key shares. Those would sign alongside the
-    /// copied ones as a doppelganger, so no copy is harmless here. `Ok` can hold a warning for the
-    /// owner.
-    pub fn for_split(&self) -> Result<Option<String>, SplitRefusal> {
+    /// copied ones as a doppelganger, so no copy is harmless here.
+    pub fn for_split(&self) -> Checked {
+        let (Self::Copied(copy) | Self::CopiedEarlier { copy, .. }) = self else {
+            return self.require_search();
+        };
+        let validator = copy.shares.validator.abbreviated();
+        Err(Objection::Refuse(text!("ssv.copies.noSplit", validator)))
+    }
+
+    /// Passes only if a current search has finished.
+    fn require_search(&self) -> Checked {
         match self {
-            Self::Clear => Ok(None),
-            Self::Copied(copy) | Self::CopiedEarlier { copy, .. } => {
-                Err(SplitRefusal::Copied(copy.shares.validator))
+            Self::Clear | Self::Copied(_) => Ok(()),
+            Self::CopiedEarlier { now, .. } => now.require_search(),
+            Self::Pending(reason) => Err(Objection::Unknown(text!("ssv.copies.pending", reason))),
+            Self::Unavailable(reason) => {
+                Err(Objection::Unknown(text!("ssv.copies.unavailable", reason)))
             }
-            Self::Pending(reason) => Err(SplitRefusal::Pending(reason.clone())),
-            Self::Unavailable(reason) => Ok(Some(text!("ssv.copies.unknown", reason))),
         }
     }
 }

@@ -5,8 +5,8 @@
 //! support. Izar is one, but has a check of its own. A *seat* is one operator's place in the
 //! cluster.
 //!
-//! Invariant: a deposit is never blocked because an operator's version is unknown, or because of
-//! what a single other operator claims.
+//! Invariant: a single other operator never blocks a deposit, by what it claims or by staying
+//! silent.
 
 use hearth_api::forks::includes_honest;
 use hearth_api::view::OperatorStatus;
@@ -60,19 +60,31 @@ pub(crate) enum ForkProblem {
     UnknownRules,
     /// The named operators don't support the fork, and the rest are below the threshold.
     TooFewOperators(Vec<String>),
-    /// Too few operators are known to support the fork.
+    /// Too few operators are known to support the fork, and these several haven't said that they do.
+    SupportUnknown(Vec<String>),
+    /// Too few operators are known to support the fork, but that rests on a single one, or on SSV
+    /// operators, who have no way to say.
     SupportUnconfirmed,
     /// Enough operators can attest, but no implementation has enough for a block.
     NoBlocks,
     /// The named operators report the fork, but this node's beacon nodes don't.
-    DateUnconfirmed(Vec<String>),
+    DateUnconfirmed {
+        names: Vec<String>,
+        /// Whether so many expect a fork by this date that one of them must be honest.
+        is_credible: bool,
+    },
 }
 
 impl ForkRisk {
     pub(crate) fn blocks_first_deposit(&self) -> bool {
         let may_precede_activation = self.precedes_activation != Some(false);
-        let is_serious =
-            matches!(self.problem, ForkProblem::UnknownRules | ForkProblem::TooFewOperators(_));
+        let is_serious = match self.problem {
+            ForkProblem::UnknownRules
+            | ForkProblem::TooFewOperators(_)
+            | ForkProblem::SupportUnknown(_) => true,
+            ForkProblem::DateUnconfirmed { is_credible, .. } => is_credible,
+            ForkProblem::SupportUnconfirmed | ForkProblem::NoBlocks => false,
+        };
         may_precede_activation && is_serious
     }
 }
@@ -160,9 +172,14 @@ fn check_support(fork: Fork, operators: Option<&Operators>) -> Option<ForkProble
         return Some(ForkProblem::TooFewOperators(names(&lacking)));
     }
 
-    let supporting =
-        seats.iter().filter(|seat| supports(seat, fork, operators) == Some(true)).count();
+    let (supporting, mut unconfirmed): (Vec<_>, Vec<_>) =
+        seats.iter().partition(|seat| supports(seat, fork, operators) == Some(true));
+    let supporting = supporting.len();
     if supporting < *needed {
+        unconfirmed.retain(|seat| !seat.me);
+        if unconfirmed.len() > 1 {
+            return Some(ForkProblem::SupportUnknown(names(&unconfirmed)));
+        }
         return Some(ForkProblem::SupportUnconfirmed);
     }
 
@@ -189,8 +206,8 @@ fn supports(seat: &OperatorStatus, fork: Fork, operators: &Operators) -> Option<
 }
 
 /// Checks the forks that the beacon nodes of other operators have scheduled, and this node's
-/// haven't.
-fn check_reported_forks(times: &ForkTimes, operators: &Operators) -> Vec<ForkRisk> {
+/// haven't. Without their dates from its own beacon nodes, this node can't check them.
+fn check_reported_forks(times: &ForkTimes, operators: &Operators) -> Option<ForkRisk> {
     let newest_known_ms = times.heze_ms.or(times.gloas_ms).unwrap_or(times.now_ms);
     let mut reporters = Vec::new();
     let mut dates = Vec::new();
@@ -204,26 +221,18 @@ fn check_reported_forks(times: &ForkTimes, operators: &Operators) -> Vec<ForkRis
     }
     dates.sort_unstable();
 
-    let Some(&earliest_ms) = dates.first() else { return Vec::new() };
-    let fork = Fork::Unknown(0);
-    let mut risks =
-        vec![times.risk(fork, earliest_ms, ForkProblem::DateUnconfirmed(names(&reporters)))];
-
-    // Until Heze is active, the reports may be about a fork that this version supports.
-    if times.heze_ms.is_none_or(|heze_ms| heze_ms > times.now_ms) {
-        return risks;
-    }
-
     // The reported dates needn't match. Find the earliest date by which so many operators expect a
     // fork that at least one of them must be honest.
-    let confirmed =
-        (1..).zip(dates).find(|(count, _)| includes_honest(*count, operators.seats.len()));
-    if let Some((_, fork_ms)) = confirmed
-        && times.unknown_ms.iter().all(|own_ms| fork_ms < *own_ms)
-    {
-        risks.extend(times.check(fork, fork_ms, Some(operators)));
-    }
-    risks
+    let credible_ms = (1..)
+        .zip(&dates)
+        .find(|(count, _)| includes_honest(*count, operators.seats.len()))
+        .map(|(_, fork_ms)| fork_ms);
+    let fork_ms = *credible_ms.or(dates.first())?;
+    let problem = ForkProblem::DateUnconfirmed {
+        names: names(&reporters),
+        is_credible: credible_ms.is_some(),
+    };
+    Some(times.risk(Fork::Unknown(0), fork_ms, problem))
 }
 
 fn names(seats: &[&OperatorStatus]) -> Vec<String> {

@@ -45,9 +45,12 @@ fn describe_fork_risk(risk: &ForkRisk) -> String {
         ForkProblem::TooFewOperators(names) => {
             text!("payment.fork.tooFew", schedule, names = listed(names))
         }
+        ForkProblem::SupportUnknown(names) => {
+            text!("payment.fork.supportUnknown", schedule, names = listed(names))
+        }
         ForkProblem::SupportUnconfirmed => text!("payment.fork.unconfirmed", schedule),
         ForkProblem::NoBlocks => text!("payment.fork.noBlocks", schedule),
-        ForkProblem::DateUnconfirmed(names) => {
+        ForkProblem::DateUnconfirmed { names, .. } => {
             text!("payment.fork.reported", names = listed(names))
         }
     }

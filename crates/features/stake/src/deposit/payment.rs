@@ -295,6 +295,7 @@ fn required_sender(
             // that validator's address, ready to be copied.
             if due.is_planned { Ok(None) } else { Ok(Some(due.withdrawal_address)) }
         }
+        Some(AddressProof::Waived) if due.is_first_deposit() => Err(Refusal::AddressUnproven),
         Some(AddressProof::Waived) if due.is_planned => Ok(None),
         Some(AddressProof::Sender)
             if matches!(controller, Controller::Safe { .. } | Controller::Split(_)) =>

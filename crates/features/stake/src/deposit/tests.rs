@@ -86,14 +86,20 @@ fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
                 _ if chain_refuses || *finding == copied() => "refuse",
                 _ if both[0] != both[1] || both[0] == Late => "unknown",
                 Err(_) if *alone != "refuse" => "unknown",
+                _ if both[0] == Nothing && matches!(controller, Controller::Unknown(_)) => {
+                    "unknown"
+                }
                 _ => alone,
             };
             let verdict = verdict(due.clone(), controller.clone(), finding.clone());
             let case = format!("{both:?} {controller:?} {finding:?}");
             assert_eq!(serde_json::json!(verdict.clone().into_reply())["kind"], expected, "{case}");
 
-            let [first, others @ ..] = ways(&verdict);
+            let [first, others @ .., by_script, file_by_script] = ways(&verdict);
             assert!(others.iter().all(|other| *other == first), "{case}");
+            let is_unproven = first.is_ok() && both[0] == Nothing;
+            let unproven = if is_unproven { Err(Refusal::AddressUnproven) } else { first.clone() };
+            assert!(by_script == unproven && file_by_script == unproven, "{case}");
             let amount = if both[0] == Nothing { 1 } else { 31 };
             assert_eq!(first.clone().ok(), (expected == "pay").then_some(amount), "{case}");
 
@@ -115,7 +121,7 @@ fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
             paid += usize::from(first.is_ok());
         }
     }
-    assert_eq!(paid, 2 * 6 * 2, "two steps, six controllers, two findings");
+    assert_eq!(paid, (5 + 6) * 2, "the controllers of two steps, and two findings");
 }
 
 #[test]
@@ -486,7 +492,8 @@ fn deposit_file_of_a_ceremony_is_paid_on_its_network_and_refused_on_another() {
         });
         verdict(due, Controller::Account, Ok(None))
     };
-    assert!(ways(&on(hoodi())).iter().all(|paid| *paid == Ok(32)));
+    let unproven = || Err(Refusal::AddressUnproven);
+    assert_eq!(ways(&on(hoodi())), [Ok(32), Ok(32), Ok(32), unproven(), unproven()]);
     assert_refused(&on(chain()), "a different network");
 }
 
@@ -688,8 +695,8 @@ fn ways(verdict: &PaymentVerdict) -> [Result<u64, Refusal>; 5] {
     let ways = [
         (None, None),
         (None, Some(pasted())),
-        (None, script.clone()),
         (LAUNCHPAD, Some(pasted())),
+        (None, script.clone()),
         (LAUNCHPAD, script),
     ];
     ways.map(|(receiver, proof)| {

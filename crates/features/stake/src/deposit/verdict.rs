@@ -117,8 +117,13 @@ impl PaymentVerdict {
                 // `Quoted` passes the description on as the whole reason.
                 Self::Objection(Objection::Unknown(Refusal::Quoted(controller)))
             }
-            // Every controller that forbids a payment is recognized by its address alone, so paying
-            // is allowed without an execution client.
+            // The first deposit sets the withdrawal address for good, so its controller must be known.
+            Controller::Unknown(UnknownReason::NoExecutionClient)
+                if cleared.due.is_first_deposit() =>
+            {
+                Self::Objection(Objection::Unknown(Refusal::Quoted(controller)))
+            }
+            // Every controller that forbids a later deposit is recognized by its address alone.
             Controller::Unknown(UnknownReason::NoExecutionClient)
             | Controller::Account
             | Controller::Delegated(_)

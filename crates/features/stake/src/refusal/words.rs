@@ -105,6 +105,7 @@ impl fmt::Display for Refusal {
             Self::ControllerUnread { controller } => text!("payment.unread", reason = controller),
 
             Self::FileNeedsPastedAddress => text!("payment.paste"),
+            Self::AddressUnproven => text!("payment.firstUnproven"),
             Self::OtherAddressPasted => text!("payment.otherAddress"),
             Self::AddressCannotSend => text!("payment.cannotSend"),
             Self::InvalidAddressPasted { error } => text!("plan.withdrawalAddress", error),
@@ -119,7 +120,12 @@ impl fmt::Display for Refusal {
             Self::SeveralFilesOpen => text!("payment.severalOpen"),
 
             Self::AlreadyInCluster => text!("split.inCluster"),
+            Self::SplitWithoutBeaconNode => text!("split.noBeaconNode"),
+            Self::SplitWithoutExecutionClient => text!("split.noExecutionClient"),
             Self::SplitWithoutFinality => text!("split.notFinal"),
+            Self::SplitBeforeGloas => text!("split.beforeGloas"),
+            Self::SplitHasOtherPlan => text!("split.otherPlan"),
+            Self::SplitLeavesOut { reasons } => text!("split.unchecked", reason = reasons),
             Self::SplitHasOtherAddress { address } => {
                 text!("split.otherAddress", address = checksum_address(address))
             }

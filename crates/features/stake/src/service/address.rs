@@ -39,7 +39,7 @@ impl<H: Host> StakeService<H> {
         let refused = |error: AddressError| UiError::value_refused(format!("{error}."));
         let typed: Prefixed<PayeeAddress> = request.address.parse().map_err(refused)?;
         let chain_id = match request.network {
-            Some(name) => self.chain_id_by_name(&name),
+            Some(name) => self.network_by_name(&name).map(|network| network.chain_id),
             None => self.chain_id(self.host.clusters().await.first()),
         };
         let Some(chain_id) = chain_id else {

@@ -256,7 +256,8 @@ impl<H: Host> StakeService<H> {
         };
         // Only a validator in this node's clusters can be a target.
         let are_own = true;
-        let finding = self.host.check_copies(&[target.pubkey], are_own).await;
+        let is_first_deposit = false;
+        let finding = self.host.check_copies(&[target.pubkey], are_own, is_first_deposit).await;
         finding.map_err(|objection| Refusal::Quoted(objection.reason()))
     }
 

@@ -1,23 +1,22 @@
 //! Checks existing validators against the chain before their keys are split into key shares for a
 //! new cluster. This file reads the beacon nodes, and the rules are in [`crate::split`].
 
-use hearth_api::error::UiError;
+use hearth_api::check::{Checked, Objection};
 use hearth_api::split::OpenKeystoresReply;
 use hearth_beacon::ValidatorName;
-use hearth_text::{joined, text};
-use hearth_types::typed::without_prefix;
 use hearth_types::{Root, ValidatorPubkey};
 
 use super::{Host, StakeService};
-use crate::controller::{Controller, UnknownReason};
+use crate::contracts::Contracts;
+use crate::deposit::agreed_deposit;
 use crate::read::{StateQuery, read_all_beacon_nodes, read_first_beacon_node};
 use crate::refusal::Refusal;
-use crate::split::{partition_splittable, pool_warning, require_finalizing_chain};
+use crate::split::{SplitPlan, partition_splittable, pool_warning};
 
 impl<H: Host> StakeService<H> {
     /// Reads these validators from one beacon node. The reply lists those that can be split, and
-    /// its `left_out` has the reason for each of the others. If the read fails, all are left out.
-    /// Without a usable beacon node, they share one reason.
+    /// its `left_out` has the reason for each of the others. It warns if they may belong to a
+    /// staking pool.
     ///
     /// A cluster has one withdrawal address: that of the first validator that can be split. The
     /// `preferred` validator is tried first.
@@ -25,119 +24,61 @@ impl<H: Host> StakeService<H> {
         &self,
         mut keys: Vec<ValidatorPubkey>,
         preferred: Option<ValidatorPubkey>,
-    ) -> OpenKeystoresReply {
+    ) -> Checked<OpenKeystoresReply> {
         // `false` sorts before `true`, so `preferred` moves to the front.
         keys.sort_by_key(|key| (Some(*key) != preferred, *key));
         keys.dedup();
 
-        let query = StateQuery {
-            names: keys.iter().copied().map(ValidatorName::Key).collect(),
-            ..StateQuery::default()
-        };
-        let state = match self.host.wait_for_beacons().await {
-            Some(beacons) => read_first_beacon_node(&beacons, &query).await,
-            None => Err(Refusal::NoBeaconNode),
-        };
-        let mut reply =
-            partition_splittable(&keys, state.as_ref(), &self.clusters().await.validators);
-        if matches!(state, Err(Refusal::NoBeaconNode)) && !keys.is_empty() {
-            reply.left_out = vec![text!("split.noBeaconNode")];
-        }
-        reply
-    }
-
-    /// If the validators in `reply` may belong to a staking pool, adds a warning. If they withdraw to
-    /// an unrecognized contract, the user must also enter a fee recipient.
-    pub async fn check_for_pool(&self, reply: &mut OpenKeystoresReply) {
-        let Some(Ok(address)) = reply.withdrawal_address.as_deref().map(str::parse) else { return };
-        let controller = match self.chain_id(None) {
-            Some(chain_id) => self.identify_controller(address, chain_id).await,
-            None => Controller::Unknown(UnknownReason::NetworkUnknown),
+        let no_beacon_node = || unknown(Refusal::SplitWithoutBeaconNode);
+        let beacons = self.host.wait_for_beacons().await.ok_or_else(no_beacon_node)?;
+        let state = match read_first_beacon_node(&beacons, &query(&keys)).await {
+            Err(Refusal::NoBeaconNode) => return Err(no_beacon_node()),
+            state => state.map_err(unknown)?,
         };
 
-        let warning = pool_warning(&controller);
-        // A split has never needed an execution client, so an unchecked address only gets the warning.
-        reply.needs_fee_recipient =
-            warning.is_some() && !matches!(controller, Controller::Unknown(_));
-        reply.warning = joined([warning, reply.warning.take()]);
+        let mut reply = partition_splittable(&keys, &state, &self.clusters().await.validators);
+        if let Some(Ok(address)) = reply.withdrawal_address.as_deref().map(str::parse) {
+            let controller = self.identify_controller(address, state.limits.chain_id).await;
+            reply.warning = pool_warning(&controller).map_err(unknown)?;
+        }
+        Ok(reply)
     }
 
-    /// Refuses to split `keys` if any beacon node shows that the chain isn't finalizing.
-    ///
-    /// Otherwise returns the chain's genesis validators root, which the caller uses when it reads
-    /// the old client's signing history. `Ok(None)` means "no objection, but no root either":
-    ///
-    /// - `keys` is empty, so this cluster splits nothing;
-    /// - no beacon node has ever responded, or none could be read now, so finality is unchecked;
-    /// - or the responses have different roots.
-    pub async fn check_finality(&self, keys: &[ValidatorPubkey]) -> Result<Option<Root>, UiError> {
-        if keys.is_empty() {
-            return Ok(None);
-        }
-        let Some(beacons) = self.host.wait_for_beacons().await else { return Ok(None) };
-
-        let states = read_all_beacon_nodes(&beacons, &StateQuery::default()).await;
-        require_finalizing_chain(&states)
-            .map_err(|refusal| UiError::value_refused(refusal.to_string()))?;
-
-        let mut roots = states.iter().flatten().map(|state| state.spec.genesis_validators_root);
-        let Some(first_root) = roots.next() else { return Ok(None) };
-        if roots.any(|root| root != first_root) {
-            return Ok(None);
-        }
-        Ok(Some(first_root))
-    }
-
-    /// Checks that the validators in a new cluster's plan are active, and have the plan's network
-    /// and withdrawal address.
+    /// Checks a new cluster's plan against all beacon nodes, and returns the chain's genesis
+    /// validators root.
     ///
     /// Every operator's node runs this check. The cluster's organizer knows the whole keys, so the
     /// other operators must never be asked to pay a deposit for them. An active validator needs
-    /// none.
+    /// none. Each node also needs an execution client, to stop a validator that runs on SSV Network.
     pub async fn check_split_plan(
         &self,
         keys: &[ValidatorPubkey],
         network: &str,
-        planned_address: &str,
-    ) -> Result<(), UiError> {
-        if keys.is_empty() {
-            return Ok(());
-        }
+        address: &str,
+    ) -> Checked<Root> {
+        let beacons = self.host.wait_for_beacons().await;
+        let beacons = beacons.ok_or_else(|| unknown(Refusal::SplitWithoutBeaconNode))?;
+        let network = self.network_by_name(network);
+        let network = &network.ok_or_else(|| unknown(Refusal::UnknownNetwork))?;
 
-        let (reply, finality) = futures::join!(
-            self.find_splittable_validators(keys.to_vec(), None),
-            self.check_finality(keys)
-        );
-        finality?;
+        let states = read_all_beacon_nodes(&beacons, &query(keys)).await;
+        let own = self.clusters().await.validators;
+        let plan = SplitPlan { keys, network, address };
+        let (root, chain_id) =
+            agreed_deposit(&states, |state| Ok((plan.check(state, &own)?, state.limits.chain_id)))
+                .map_err(|objection| objection.map(|refusal| refusal.to_string()))?;
 
-        let OpenKeystoresReply { withdrawal_address, left_out: exclusion_reasons, .. } = reply;
-        if exclusion_reasons == [text!("split.noBeaconNode")] {
-            return Err(UiError::value_refused(text!("split.noBeaconNode")));
-        }
-        if !exclusion_reasons.is_empty() {
-            return Err(UiError::value_refused(text!(
-                "split.unchecked",
-                reason = exclusion_reasons.join(" ")
-            )));
-        }
-
-        // A node that doesn't know its own network accepts any.
-        let is_own_network =
-            self.chain_id(None).is_none_or(|own| Some(own) == self.chain_id_by_name(network));
-
-        // Strip a network prefix, as in `eth:0x…`. Another network's prefix stays, so that the
-        // comparison fails.
-        let bare_address = self
-            .chain_id_by_name(network)
-            .and_then(|id| without_prefix(planned_address, id).ok())
-            .unwrap_or(planned_address);
-        match withdrawal_address {
-            Some(on_chain)
-                if is_own_network && on_chain.eq_ignore_ascii_case(bare_address.trim()) =>
-            {
-                Ok(())
-            }
-            _ => Err(UiError::value_refused(text!("split.otherPlan"))),
-        }
+        let client = Contracts::connect_if_synced(self.host.execution_client(), chain_id).await;
+        client.ok_or_else(|| unknown(Refusal::SplitWithoutExecutionClient))?;
+        Ok(root)
     }
+}
+
+fn query(keys: &[ValidatorPubkey]) -> StateQuery {
+    let names = keys.iter().copied().map(ValidatorName::Key).collect();
+    StateQuery { names, ..StateQuery::default() }
+}
+
+fn unknown(reason: Refusal) -> Objection {
+    Objection::Unknown(reason.to_string())
 }

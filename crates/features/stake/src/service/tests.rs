@@ -4,20 +4,20 @@ mod faulty_client;
 mod forks;
 mod log_scans;
 mod members;
-mod pools;
 mod records;
 mod shared;
 mod shared_history;
 mod shared_money;
 mod shared_payouts;
+mod splits;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use hearth_api::check::Objection;
 use hearth_api::deposit::{
     BackupCheck, ChainCheck, DepositCheck, DepositProgress, DepositReply, DepositView, LockCheck,
 };
-use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{PrepareStakeRequest, RequestStage, StakeAnnouncement};
 use hearth_api::view::OperatorStatus;
@@ -205,6 +205,7 @@ impl Host for SlowHost {
         &self,
         _keys: &[ValidatorPubkey],
         _are_own: bool,
+        _is_first_deposit: bool,
     ) -> Result<Option<String>, Objection> {
         if let Some(result) = &self.copies {
             return result.clone();

@@ -107,7 +107,9 @@ impl<H: Host> StakeService<H> {
         let mut keys = plan.validators();
         keys.retain(|key| chosen.is_empty() || chosen.contains(key));
         let are_own = true;
-        match self.host.check_copies(&keys, are_own).await {
+        // A signature pays nothing. The payment has its own check.
+        let is_first_deposit = false;
+        match self.host.check_copies(&keys, are_own, is_first_deposit).await {
             Ok(_warning) => Ok(()),
             Err(objection) => Err(Refusal::Quoted(objection.reason()).into()),
         }
@@ -178,6 +180,7 @@ impl<H: Host> StakeService<H> {
                 }
             };
 
+            let is_first = due.as_ref().is_ok_and(DueDeposit::is_first_deposit);
             let check_due_deposit = async {
                 let due = due?;
                 let controller =
@@ -188,7 +191,7 @@ impl<H: Host> StakeService<H> {
             let are_own = keys.iter().all(|key| clusters.for_validator(*key).is_some());
             tokio::join!(
                 check_due_deposit,
-                self.host.check_copies(&keys, are_own),
+                self.host.check_copies(&keys, are_own, is_first),
                 self.check_plan_terms(source, clusters)
             )
         };
@@ -239,7 +242,9 @@ impl<H: Host> StakeService<H> {
     ) -> Vec<Concern> {
         let cluster = match source {
             DepositSource::Cluster(id, _) => Some(*id),
-            DepositSource::Ssv { .. } | DepositSource::TopUp(..) => {
+            // SSV operators don't report their versions.
+            DepositSource::Ssv { .. } => None,
+            DepositSource::TopUp(..) => {
                 clusters.for_validator(due.subject.validator).map(|details| details.cluster)
             }
         };

@@ -262,10 +262,10 @@ impl Features<'_> {
             Box::pin(async move {
                 let execution_client = match client_at_start {
                     Some(url) => url.clone(),
-                    None => watch.wait_for_client(|| settings.execution_client()).await,
+                    None => watch.wait_for_client(|| settings.log_client()).await,
                 };
                 let cluster = GuardedCluster { folder, validators, genesis, execution_client };
-                watch.run(Arc::clone(source), cluster, || settings.execution_client()).await;
+                watch.run(Arc::clone(source), cluster, || settings.log_client()).await;
             })
         });
     }
@@ -315,7 +315,7 @@ pub(super) fn ssv_source(
     services: &Services,
 ) -> Option<String> {
     if services.registrations.covers(member.fork_version) {
-        settings.execution_client.clone()
+        settings.client_for_logs().map(str::to_owned)
     } else {
         None
     }

@@ -171,7 +171,7 @@ impl Attempts<'_> {
                     wait_for_power(clusters, node, &node.base.lifetime, &stop).await;
                     continue;
                 }
-                Err(error) if stays_without_cluster && !matches!(error, RunError::Broken(_)) => {
+                Err(error) if error.lets_node_wait(stays_without_cluster) => {
                     attempts = attempts.saturating_add(1);
                     tracing::warn!(
                         %error,

@@ -113,6 +113,7 @@ fn obol_runners(parts: &Parts, observer: Arc<dyn Observer>) -> ObolKind {
         },
         cluster_handles: parts.clusters.clone(),
         stake: Arc::clone(&parts.stake),
+        copy_watch: Arc::clone(&parts.ssv.copy_watch),
     }
 }
 

@@ -3,6 +3,8 @@
 //! Alongside the duties, the runner starts the tasks that watch the cluster's deposits and its
 //! shared stake (a stake that several people have paid into).
 
+mod offline_split;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,6 +17,7 @@ use hearth_monitor::Services;
 use hearth_monitor::status::ClusterStatusSender;
 use hearth_obol_node::{ObolServices, OpenCluster, SharedNotes, SignerPlace};
 use hearth_runtime::{DriverError, Tasks};
+use hearth_ssv_owner::CopyWatch;
 use hearth_stake::{DepositWatch, StakeFolder, StakeService, StartedCluster};
 use hearth_types::{ChainSpec, ClusterId};
 use tokio_util::sync::CancellationToken;
@@ -32,6 +35,7 @@ pub(crate) struct ObolKind {
     /// Where a cluster registers its handles, to receive commands from the app and the CLI.
     pub(crate) cluster_handles: ClusterHandles,
     pub(crate) stake: Arc<StakeService<StakeHost>>,
+    pub(crate) copy_watch: Arc<CopyWatch>,
 }
 
 impl RunnerKind for ObolKind {
@@ -52,6 +56,7 @@ impl RunnerKind for ObolKind {
                 node: self.node.clone(),
                 cluster_handles: self.cluster_handles.clone(),
                 stake: Arc::clone(&self.stake),
+                copy_watch: Arc::clone(&self.copy_watch),
             }) as _)
         })
     }
@@ -64,6 +69,7 @@ struct ObolRunner {
     node: ObolServices,
     cluster_handles: ClusterHandles,
     stake: Arc<StakeService<StakeHost>>,
+    copy_watch: Arc<CopyWatch>,
 }
 
 impl Runner for ObolRunner {
@@ -72,7 +78,7 @@ impl Runner for ObolRunner {
     }
 
     fn admitted(&self) {
-        let Self { cluster, path, node, cluster_handles: commands, stake } = self;
+        let Self { cluster, path, node, cluster_handles: commands, stake, .. } = self;
         let settings = cluster.settings(&node.settings);
         let options = VerifyOptions::from_settings(&settings.in_effect());
         stake.add_folder(cluster.id(), StakeFolder { path: path.clone(), options });
@@ -102,8 +108,13 @@ impl Runner for ObolRunner {
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let id = self.cluster.id();
-        let Self { cluster, node, cluster_handles: commands, stake, .. } = *self;
         Box::pin(async move {
+            let validators = self.cluster.membership().facts.validators;
+            let keys = Vec::from_iter(validators.iter().map(|validator| validator.pubkey));
+            offline_split::check(&self.path, self.cluster.network(), &keys, &self.copy_watch)
+                .await?;
+
+            let Self { cluster, node, cluster_handles: commands, stake, .. } = *self;
             let mut tasks = Tasks::new(&services.task_monitor);
             let beacon = Arc::clone(&services.beacon);
             let spec = Arc::clone(&services.spec);

@@ -15,7 +15,7 @@ const AFTER_ACTIVATION: Option<u64> = Some(201);
 
 // Shows: deposit-checks-forks
 #[test]
-fn first_deposit_is_refused_only_if_too_few_operators_survive_until_activation() {
+fn first_deposit_is_refused_unless_enough_operators_are_known_to_survive_until_activation() {
     for (peers, gloas_ms, unknown_ms, expected) in [
         ("111", None, None, "pay"),
         ("HHH", ACTIVE, None, "pay"),
@@ -26,15 +26,17 @@ fn first_deposit_is_refused_only_if_too_few_operators_survive_until_activation()
         ("?11", BEFORE_ACTIVATION, None, "refuse"),
         ("H11", AFTER_ACTIVATION, None, "warn"),
         ("H22", ACTIVE, None, "warn"),
-        ("H1?", ACTIVE, None, "warn"),
-        ("???", ACTIVE, None, "warn"),
-        // All three are needed, but the refusal would rest on one claim.
+        ("H1?", ACTIVE, None, "refuse"),
+        ("H??", ACTIVE, None, "refuse"),
+        ("???", AFTER_ACTIVATION, None, "warn"),
+        // All three are needed, but the refusal would rest on one operator.
         ("H1", ACTIVE, None, "warn"),
+        ("H?", ACTIVE, None, "warn"),
         ("HHH", ACTIVE, BEFORE_ACTIVATION, "refuse"),
         ("HHH", ACTIVE, AFTER_ACTIVATION, "warn"),
         ("NNN", ACTIVE, BEFORE_ACTIVATION, "pay"),
         ("NNH", ACTIVE, BEFORE_ACTIVATION, "warn"),
-        ("222", ACTIVE, BEFORE_ACTIVATION, "warn"),
+        ("222", ACTIVE, BEFORE_ACTIVATION, "refuse"),
         ("NN", ACTIVE, BEFORE_ACTIVATION, "refuse"),
         ("NNN", ACTIVE, ACTIVE, "refuse"),
         // SSV operators only.
@@ -55,20 +57,20 @@ fn operators_must_support_heze() {
         ("HGG", None, "pay"),
         ("HGG", AFTER_ACTIVATION, "warn"),
         ("HGG", BEFORE_ACTIVATION, "refuse"),
-        ("222", BEFORE_ACTIVATION, "warn"),
+        ("222", BEFORE_ACTIVATION, "refuse"),
     ] {
         assert_outcome(peers, &ForkTimes { gloas_ms: ACTIVE, heze_ms, ..no_forks() }, expected);
     }
 }
 
 #[test]
-fn fork_that_only_other_operators_report_blocks_once_it_cannot_be_a_supported_one() {
+fn fork_that_only_other_operators_report_blocks_once_one_of_them_must_be_honest() {
     for (peers, heze_ms, unknown_ms, expected) in [
         ("RHH", ACTIVE, None, "warn"),
         ("RRH", ACTIVE, None, "refuse"),
         // They report Heze, which this node's beacon node has or lacks.
         ("RRR", BEFORE_ACTIVATION, None, "pay"),
-        ("RRR", None, None, "warn"),
+        ("RRR", None, None, "refuse"),
         // No later date hides an earlier one.
         ("RRH", ACTIVE, AFTER_ACTIVATION, "refuse"),
         ("RRLLL", ACTIVE, None, "refuse"),

@@ -8,8 +8,10 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::bail;
+use anyhow::{bail, ensure};
 use clap::Args;
+use hearth_api::forks::GLOAS_EPOCHS;
+use hearth_cluster::removal::release_offline;
 use hearth_cluster::{
     Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, VerifyOptions,
     create_cluster, history_near, read_chosen_keys, read_definition, read_keys,
@@ -17,11 +19,13 @@ use hearth_cluster::{
 use hearth_home::clock;
 use hearth_signer_process::give_up_network;
 use hearth_slashing_data::SlashingDataError;
-use hearth_types::{Network, ValidatorPubkey};
+use hearth_text::text;
+use hearth_types::{Network, UnixMillis, ValidatorPubkey};
 
 use super::cluster_options::ClusterOptionArguments;
 use super::copies::CopyCheck;
 use crate::commands::cluster::moved_keys::Choice;
+use crate::data_folder::default_for_existing_node;
 use crate::given::path;
 use crate::output;
 use crate::progress::work;
@@ -54,9 +58,10 @@ pub(crate) struct Arguments {
     execution: ExecutionClientArgument,
     /// Split the keys of existing validators instead of creating new ones.
     ///
-    /// First stop their old validator client, and wait for two finalized epochs (about 13 minutes).
-    /// Signing with the same key in two places gets a validator slashed. If you provide an
-    /// execution client, Hearth refuses keys whose shares have been copied on SSV Network.
+    /// Remove the keys from their old validator client first, and split a copy of them.
+    /// Signing with the same key in two places gets a validator slashed. With an execution client,
+    /// the command searches SSV Network for copied key shares. Otherwise each node has to do that
+    /// before it starts the cluster.
     #[arg(long, requires = "split_keys_dir", conflicts_with = "num_validators")]
     split_existing_keys: bool,
     /// Directory with the existing validators' keystores (keystore-*.json) and passwords
@@ -66,8 +71,7 @@ pub(crate) struct Arguments {
     /// Comma-separated public keys of the validators to split. Default: all validators in the
     /// directory
     ///
-    /// List them in the same order as the addresses. In a terminal, the command waits until you've
-    /// removed these keys from the old validator client.
+    /// List them in the same order as the addresses.
     #[arg(long, value_name = "KEYS", requires = "split_existing_keys")]
     split_validators: Vec<String>,
     /// The stopped validator client's signing history, which is passed on to each operator.
@@ -96,6 +100,9 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         )
     })?;
     let (mut creation, validators, order) = creation(arguments)?;
+    if splits {
+        refuse_before_gloas(&creation.network()?, clock::now())?;
+    }
 
     // Before existing keys are split, check that SSV Network has no copied key shares of them. That
     // needs the network, so the chain is read now and the keys are compared later.
@@ -126,12 +133,15 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
             );
             output::warnings(&opened.warnings);
 
-            copies.check(&opened.validators())?;
+            creation.is_unchecked_split = copies.check(&opened.validators())?;
             let reason = "These validators may belong to a staking pool such as Rocket Pool.";
-            output::warnings(&[hearth_text::text!("split.pool.risks", reason)]);
-            choice.removal_step(&folder, &opened.validators())?;
+            output::warnings(&[text!("split.pool.risks", reason)]);
+            output::stderr_line(hearth_cluster::removal_warning(&folder, &opened.validators()));
             creation.history =
                 old_history(&history, &folder, &opened.validators(), &creation.network()?)?;
+
+            let (data_dir, home) = (default_for_existing_node(), std::env::home_dir());
+            release_offline(&data_dir, &opened.validators(), &folder, home.as_deref())?;
             Keys::Split(opened.keys)
         }
         None => Keys::Fresh(validators),
@@ -141,6 +151,21 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         work("Encrypting the key shares", |progress| create_cluster(&creation, keys, progress))??;
     print_result(&created, splits);
     Ok(ExitCode::SUCCESS)
+}
+
+/// Refuses a split on mainnet before Gloas, by the date that this version knows.
+fn refuse_before_gloas(network: &Network, now: UnixMillis) -> anyhow::Result<()> {
+    if network.name != "mainnet" {
+        return Ok(());
+    }
+
+    let (slot_ms, slots_per_epoch) = network.pace();
+    let since_genesis_ms = now.get().saturating_sub(network.genesis_time_s.saturating_mul(1_000));
+    let epoch = since_genesis_ms / (slot_ms * slots_per_epoch);
+    let is_active =
+        GLOAS_EPOCHS.iter().any(|(name, gloas)| *name == network.name && *gloas <= epoch);
+    ensure!(is_active, text!("split.beforeGloas"));
+    Ok(())
 }
 
 /// Turns the options or the `--definition-file` into a plan for the cluster.
@@ -164,7 +189,7 @@ fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
         let options = Box::new(options.cluster_options(DkgAlgorithm::Default)?);
         let blueprint =
             Blueprint::Options { options, operators: nodes.unwrap_or(DEFAULT_OPERATORS) };
-        let creation = Creation { folder, blueprint, insecure_keys, history: None };
+        let creation = Creation::new(folder, blueprint, insecure_keys);
         return Ok((creation, num_validators.unwrap_or(1), order));
     };
 
@@ -182,7 +207,7 @@ fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
     let order = if distinct { KeyOrder::Numbered } else { KeyOrder::Any };
     let blueprint =
         Blueprint::Definition { definition: Box::new(definition), verify: verify_options };
-    Ok((Creation { folder, blueprint, insecure_keys, history: None }, validators, order))
+    Ok((Creation::new(folder, blueprint, insecure_keys), validators, order))
 }
 
 /// Reads the old validator client's signing history (slashing protection data) from the `named`
@@ -243,11 +268,6 @@ fn print_result(created: &Created, splits: bool) {
 
     output::warnings(&created.warnings);
     if splits {
-        output::warnings(&[
-            "no beacon node was asked whether the chain is finalizing. While it isn't, the cluster can't \
-             attest with split keys, and `hearth validator resume` could get them slashed"
-                .to_owned(),
-        ]);
         output::line(
             "\nThese validators already exist, so ignore the deposit files and don't deposit for them again. \
              To prevent slashing, remove their keys from the old validator client before you start any of \
@@ -268,6 +288,19 @@ mod tests {
     use hearth_types::Root;
 
     use super::*;
+
+    #[test]
+    fn key_is_split_on_mainnet_only_from_gloas_on() {
+        // Epoch 505,600.
+        const GLOAS_MS: u64 = 1_800_974_423_000;
+        for (name, now_ms, is_allowed) in
+            [("mainnet", GLOAS_MS - 1, false), ("mainnet", GLOAS_MS, true), ("hoodi", 0, true)]
+        {
+            let network = Network::public().find(|network| network.name == name).unwrap();
+            let checked = refuse_before_gloas(&network, UnixMillis::new(now_ms));
+            assert_eq!(checked.is_ok(), is_allowed, "{name} {now_ms}");
+        }
+    }
 
     #[test]
     fn history_of_another_chain_fails_only_if_it_is_named() {

@@ -3,18 +3,20 @@
 //! A copy means that someone has registered the validator's key shares under another validator key.
 //! Those shares could then sign alongside the new cluster, and get the validator slashed.
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
+use hearth_api::check::Objection;
 use hearth_cluster::Blueprint;
 use hearth_ssv_owner::CopyVerdict;
 use hearth_ssv_owner::commands::{ChainError, ChainSource, Copies, check_client, ssv_network};
+use hearth_text::text;
 use hearth_types::{ForkVersion, SsvNetwork, ValidatorPubkey};
 
 use crate::installation::installation;
 use crate::output;
 use crate::progress::work;
 
-const FAILED: &str = "couldn't check SSV Network for copied key shares. Try again, or leave out --execution-client to split \
-     without this check";
+const FAILED: &str = "couldn't check SSV Network for copied key shares. Try again, or leave out --execution-client, so that \
+     each node checks before it starts the cluster";
 
 /// The copies that are known on the new cluster's chain.
 ///
@@ -75,10 +77,17 @@ impl CopyCheck {
         }
     }
 
-    /// Fails if any of these validators has a copy. Prints a warning if that couldn't be ruled out.
-    pub(super) fn check(self, validators: &[ValidatorPubkey]) -> anyhow::Result<()> {
+    /// Fails if any of these validators has a copy. Returns whether that couldn't be ruled out, so
+    /// that the nodes have to.
+    pub(super) fn check(self, validators: &[ValidatorPubkey]) -> anyhow::Result<bool> {
         let verdict = self.copies.worst(validators).map_or(self.otherwise, CopyVerdict::Copied);
-        output::warnings(verdict.for_split().map_err(anyhow::Error::msg)?.as_slice());
-        Ok(())
+        if let CopyVerdict::Unavailable(reason) = &verdict {
+            output::line(text!("split.leftToNodes", reason));
+        }
+        match verdict.for_split() {
+            Ok(()) => Ok(false),
+            Err(Objection::Unknown(_)) => Ok(true),
+            Err(Objection::Refuse(reason)) => bail!(reason),
+        }
     }
 }

@@ -15,7 +15,7 @@ pub(crate) struct PayerArguments {
     /// The full withdrawal address, copied from its wallet. This lets any account pay.
     ///
     /// Without it, the browser page only accepts payment from the withdrawal address, even with
-    /// --yes. The other methods prompt for the address, or only show a warning if you pass --yes.
+    /// --yes. The other methods prompt for the address. With --yes, a first deposit needs this option.
     #[arg(long, value_name = "ADDRESS")]
     withdrawal_address: Option<String>,
 }

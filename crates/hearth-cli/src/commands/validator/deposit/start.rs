@@ -50,7 +50,7 @@ pub(crate) struct NextArguments {
 /// Options of `hearth validator deposit file`.
 #[derive(Args)]
 pub(super) struct StartArguments {
-    /// Don't ask any questions. Add --withdrawal-address too, or the address won't be verified.
+    /// Don't ask any questions. A first deposit then needs --withdrawal-address.
     #[arg(long)]
     yes: bool,
     /// Get the file for an Obol Validator Manager, which makes the deposit itself.
