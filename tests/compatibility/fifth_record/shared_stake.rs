@@ -81,8 +81,8 @@ async fn recorded_ledger_is_continued_and_its_signed_deposit_still_executes() {
 
     let accounts = state.rules(&cluster, &reading).accounts();
     assert_eq!(accounts.unknown_origin, Wei::ZERO);
-    for account in accounts.members {
-        assert_eq!(account.paid, Some(Wei::from_gwei(account.part)));
+    for (account, member) in accounts.members.iter().zip(state.plan().members()) {
+        assert_eq!(account.paid, Some(Wei::from_gwei(member.part)));
     }
 }
 

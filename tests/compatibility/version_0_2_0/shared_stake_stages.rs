@@ -78,7 +78,7 @@ async fn stake_between_the_deposits_credits_the_exchange_payment_to_its_member()
     assert_eq!(rules.step(), Step::Deposit);
     assert_eq!(stage.amounts(|account| account.proven), ["11", "7", "9", "5"]);
     assert_eq!(
-        stage.amounts(|account| account.in_safe),
+        stage.amounts(|account| account.in_safe.unwrap()),
         ["10.65625", "6.78125", "8.71875", "4.84375"]
     );
     assert_eq!(rules.accounts().unknown_origin, Wei::ZERO);
@@ -215,7 +215,13 @@ impl Stage {
 
         let shares = self.state.plan().divide(self.reading.safe.balance);
         assert!(shares[0] >= eth("11"));
-        assert_eq!(self.execute(&Request::Payout { reserved: Vec::new() }, exited).await, shares);
+        let mut request = Request::Payout { reserved: Vec::new() };
+        if !self.rules().accounts().unknown_executions.is_empty() {
+            assert_eq!(self.rules().propose(&request), Err(Refusal::SettlementNeeded));
+            let amounts = MemberIndex::enumerate(shares.clone()).collect();
+            request = Request::Settlement { amounts, reserved: Vec::new() };
+        }
+        assert_eq!(self.execute(&request, exited).await, shares);
         self.state.update_shortfall(&self.cluster, &self.reading);
         assert_eq!(self.state.reported_shortfall(), Shortfall::default());
     }

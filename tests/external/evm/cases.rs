@@ -9,7 +9,7 @@ use hearth_types::{ContractCall, MemberIndex, Wei};
 
 use super::members::{
     BALANCE_AFTER_PAYMENT, ETH, EXIT, EXITED, Members, NEW_WALLET, OUTSIDER, PAYOUT, SAVINGS,
-    deposited, refund, signature, wallet,
+    deposited, refund, settlement, signature, wallet,
 };
 
 pub(super) const ALL: [fn(&mut Members); 12] = [
@@ -208,7 +208,8 @@ fn module_blocks_neither_a_payout_nor_the_exit(members: &mut Members) {
     members.chain.enable_module(members.plan.safe(), wallet(OUTSIDER));
     members.read();
     assert_eq!(members.rules(0).verify().err(), Some(Refusal::Changed(SafeChange::Module.into())));
-    members.decide(&PAYOUT);
+    assert_eq!(members.refusal(&PAYOUT), Refusal::SettlementNeeded);
+    members.decide(&settlement([ETH / 4; 4]));
     assert_eq!(members.balances(), [BALANCE_AFTER_PAYMENT + ETH / 4; 4]);
     members.decide(&EXIT);
 }

@@ -38,6 +38,11 @@ pub(super) const fn refund(scope: RefundScope) -> Request {
     Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }
 }
 
+pub(super) fn settlement(amounts: [u128; 4]) -> Request {
+    let amounts = MemberIndex::enumerate(amounts.map(Wei::new)).collect();
+    Request::Settlement { amounts, reserved: Vec::new() }
+}
+
 fn key(holder: usize) -> NodeKey {
     NodeKey::from_bytes(&number_word(KEYS[holder])).expect("a key")
 }

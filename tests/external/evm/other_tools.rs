@@ -2,13 +2,13 @@
 //! can't verify.
 
 use hearth_shared_stake::{
-    Action, MULTI_SEND, RequiredCheck, SafeTransaction, Shortfall, Singleton, Transfer,
+    Action, MULTI_SEND, Refusal, RequiredCheck, SafeTransaction, Shortfall, Singleton, Transfer,
 };
 use hearth_types::{ExecutionAddress, Wei};
 use serde_json::json;
 
 use super::anvil::Anvil;
-use super::members::{ETH, EXIT, EXITED, Members, PAYOUT, SAVINGS, wallet};
+use super::members::{ETH, EXIT, EXITED, Members, PAYOUT, SAVINGS, settlement, wallet};
 
 /// Safe's app appends an identifier of itself to the call.
 const APP_IDENTIFIER: &[u8] = b"\x5a\xfe\x00an identifier of 32 bytes ...";
@@ -67,35 +67,44 @@ fn absent_members_share_is_not_divided_among_everyone() {
 
     let accounts = members.rules(1).accounts();
     let absent = &accounts.members[1];
-    assert_eq!((absent.in_safe, absent.earned), (Wei::from_eth(8), Some(0)));
+    assert_eq!((absent.in_safe, absent.earned), (Some(Wei::from_eth(8)), Some(0)));
     assert_eq!(accounts.unknown_origin, Wei::ZERO);
 
-    let review = members.review(&PAYOUT);
-    assert_eq!(
-        (review.required_checks, review.warnings),
-        (vec![RequiredCheck::CatchUp], Vec::new())
-    );
-    members.decide(&PAYOUT);
+    assert_eq!(members.refusal(&PAYOUT), Refusal::SettlementNeeded);
+    members.decide(&settlement([0, 8 * ETH, 0, 0]));
     assert_everyone_is_paid(&members);
     assert_eq!(members.shortfalls(), [Shortfall::default(); 4]);
 }
 
 #[test]
-fn payout_through_an_unknown_contract_is_unverified() {
+fn batch_through_an_unknown_contract_is_unverified_and_stops_payouts_until_a_settlement() {
     let Some(anvil) = Anvil::start() else { return };
     let mut members = after_exit(Members::on(&anvil));
+    members.settle();
     let unknown = ExecutionAddress::new([9; 20]);
     anvil.ask(
         "anvil_setCode",
         json!([unknown, format!("0x{}", hex::encode(anvil.code(MULTI_SEND)))]),
     );
-    members.execute_elsewhere(&SafeTransaction { to: unknown, ..fair_batch(&members, 8) }, &[]);
+    let transfers = [0, 2, 3].map(|holder| Transfer { to: wallet(holder), wei: Wei::from_eth(8) });
+    let batch = members.next_action(Action::Distribute { transfers: transfers.into() });
+    members.execute_elsewhere(&SafeTransaction { to: unknown, ..batch }, &[]);
 
-    assert_eq!(members.balances(), [SAVINGS; 4]);
     for Shortfall { missing, unverified } in members.shortfalls() {
-        assert_eq!((missing, unverified), (Wei::ZERO, Wei::from_eth(32)));
+        assert_eq!((missing, unverified), (Wei::ZERO, Wei::from_eth(24)));
     }
     assert_eq!(members.rules(1).accounts().members[1].paid_out, None);
+    assert_eq!(members.refusal(&PAYOUT), Refusal::SettlementNeeded);
+
+    let request = settlement([0, 8 * ETH, 0, 0]);
+    assert_eq!(members.review(&request).required_checks, [RequiredCheck::Amounts]);
+    members.decide(&request);
+    assert_eq!(members.balances(), [SAVINGS; 4]);
+
+    members.receive(4 * ETH);
+    assert_eq!(members.review(&PAYOUT).required_checks, []);
+    members.decide(&PAYOUT);
+    assert_eq!(members.balances(), [SAVINGS + ETH; 4]);
 }
 
 fn after_exit(mut members: Members<'_>) -> Members<'_> {

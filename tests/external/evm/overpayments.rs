@@ -1,8 +1,6 @@
 //! An overpayment stays the payer's, and blocks nothing.
 
-use hearth_shared_stake::{
-    Confirmations, RefundScope, Refusal, Request, RequiredCheck, Shortfall, Warning,
-};
+use hearth_shared_stake::{Confirmations, RefundScope, Refusal, Request, RequiredCheck, Shortfall};
 use hearth_types::{MemberIndex, Wei};
 use serde_json::json;
 
@@ -140,7 +138,7 @@ fn late_payment_from_an_exchange_is_not_shown_as_earnings() {
     members.settle();
 
     assert_eq!(members.rules(0).accounts().members[0].earned, None);
-    assert_eq!(members.review(&PAYOUT).required_checks, [RequiredCheck::Overpayment]);
+    assert_eq!(members.refusal(&PAYOUT), Refusal::SettlementNeeded);
 
     members.decide(&assigned_refund(8 * ETH));
     assert_eq!(members.rules(0).accounts().members[0].earned, Some(0));
@@ -187,7 +185,7 @@ fn withdrawals_and_a_builders_payment_are_never_assignable() {
     anvil.ask("anvil_setCoinbase", json!([wallet(NEW_WALLET)]));
     members.transfer(OUTSIDER, ETH);
     members.settle();
-    assert_eq!(members.review(&PAYOUT).warnings, [Warning::MayShareOverpayment { wei: Wei::ETH }]);
+    assert_eq!(members.refusal(&PAYOUT), Refusal::SettlementNeeded);
     assert_eq!(members.review(&assigned_refund(ETH)).assignment, [(PAYER, Wei::ETH)].into());
     assert_eq!(members.refusal(&assigned_refund(ETH + 1)), Refusal::AboveDue);
 }

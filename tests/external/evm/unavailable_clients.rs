@@ -1,13 +1,14 @@
-//! Once the Safe has deposited the whole stake, a payout needs neither a beacon node nor the logs.
+//! Once the Safe has deposited the whole stake, a payout needs no beacon node, and a settlement
+//! doesn't need the logs either.
 
 use hearth_shared_stake::{
     RefundScope, Refusal, Request, RequiredCheck, STAKE, Shortfall, Stake, ValidatorLifecycle,
-    Warning,
 };
-use hearth_types::Wei;
 
 use super::anvil::Anvil;
-use super::members::{BALANCE_AFTER_PAYMENT, ETH, Members, PAYOUT, SAVINGS, deposited, refund};
+use super::members::{
+    BALANCE_AFTER_PAYMENT, ETH, Members, PAYOUT, SAVINGS, deposited, refund, settlement,
+};
 
 #[test]
 fn payout_needs_no_beacon_node_that_shows_the_validator() {
@@ -49,7 +50,7 @@ fn beacon_nodes_word_alone_does_not_open_payouts_for_good() {
 }
 
 #[test]
-fn payouts_without_a_finished_log_scan_warn_and_leave_a_known_overpayment() {
+fn members_without_a_finished_log_scan_settle_and_keep_a_known_overpayment() {
     let Some(anvil) = Anvil::start() else { return };
     let mut members = Members::on(&anvil);
     members.earn(0);
@@ -58,22 +59,18 @@ fn payouts_without_a_finished_log_scan_warn_and_leave_a_known_overpayment() {
 
     members.reads_logs = false;
     members.receive(4 * ETH);
-    let review = members.review(&PAYOUT);
-    assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(4) }]);
-    assert_eq!(review.required_checks, [RequiredCheck::Overpayment]);
-    let call = members.agree(&PAYOUT);
-    assert_eq!(members.send(&call), Ok(()));
+    assert_eq!(members.refusal(&PAYOUT), Refusal::SettlementNeeded);
+    assert_eq!(members.refusal(&settlement([ETH; 4])), Refusal::AboveDue);
 
-    // For all that a node can see, that transaction may have been the refund.
+    let request = settlement([ETH, ETH, 9 * ETH, ETH]);
+    assert_eq!(members.review(&request).required_checks, [RequiredCheck::Amounts]);
+    let call = members.agree(&request);
+    assert_eq!(members.send(&call), Ok(()));
     members.settle();
-    assert_eq!(
-        members.review(&PAYOUT).warnings,
-        [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }, Warning::ByShares]
-    );
 
     members.reads_logs = true;
     members.settle();
-    members.decide(&refund(RefundScope::Excess));
+    assert_eq!(members.refusal(&refund(RefundScope::Excess)), Refusal::NothingToRefund);
     assert_eq!(members.balances(), [BALANCE_AFTER_PAYMENT + ETH; 4]);
     assert_eq!(members.shortfalls(), [Shortfall::default(); 4]);
 }

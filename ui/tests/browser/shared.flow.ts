@@ -153,6 +153,21 @@ describe("a member of a shared stake", () => {
       );
     }));
 
+  test("enters and confirms each member's amount when the node can't explain the history", () =>
+    within({ scenario: "shared-unexplained", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      await press(page, "Enter the amounts");
+      await page.getByLabel("ETH for Tomás").fill("1.5");
+      await page.getByText("The Safe only holds 1 ETH.").waitFor();
+
+      await page.getByLabel("ETH for Tomás").fill("0.75");
+      await press(page, "Next");
+      await page.getByLabel(/Maya \(0x\w+\) gets 0 ETH.*Tomás \(0x\w+\) gets 0\.75 ETH/).check();
+      await press(page, SIGN);
+      await closes(window);
+      await page.getByRole("button", { name: "Propose a payout" }).waitFor();
+    }));
+
   test("acknowledges missing money, still sees it, and pays out of a changed Safe", () =>
     within({ scenario: "shared-shortfall", at: "/deposit" }, async (window) => {
       const { page } = window;

@@ -9,19 +9,16 @@
 use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
+use crate::amount::DUST;
 use crate::cluster::Validator;
 use crate::outflow::{Outflow, decode_new_owner, decode_outflows, find_execution};
 use crate::proposal::{Action, Proposal};
-use crate::reading::{Event, Finalized, Reading};
+use crate::reading::{Event, Finalized, LogCoverage, Reading};
 use crate::roster::Roster;
 use crate::stake::Phase;
 
-/// Once the ledger has this many records, a change to [`Phase::Staking`] no longer adds one.
-/// Otherwise a beacon node that alternates between two responses could grow the ledger forever.
-const MAX_RECORDS_FOR_PHASE_CHANGES: usize = 1_000;
-
 /// Consecutive payments are summed, so the ledger only grows when money leaves the Safe, logs are
-/// missing, or the phase changes.
+/// missing, or the stake becomes complete.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Ledger {
     /// The last block that the ledger covers. `None` if it doesn't cover any yet.
@@ -34,6 +31,9 @@ pub(crate) struct Ledger {
     /// that were stored in the first format don't have this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     phase: Option<Phase>,
+    /// The newest block that has, or may have, a payment of at least [`DUST`].
+    #[serde(default)]
+    paid_at: u64,
     records: Vec<Record>,
 }
 
@@ -77,6 +77,9 @@ pub(crate) struct Executed {
     /// The wallet that the transaction swapped in as an owner, also decoded from its block.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) new_owner: Option<ExecutionAddress>,
+    /// The ledger's `paid_at` just before this execution.
+    #[serde(default)]
+    pub(crate) paid_at: u64,
 }
 
 impl Executed {
@@ -119,7 +122,7 @@ impl Ledger {
     /// Appends the reading's logs up to and including the block `until`.
     ///
     /// `identify` builds the record for each execution from its hash, block and likely nonce. The
-    /// nonce comes from counting executions, so it is too low if earlier logs are missing.
+    /// nonce comes from counting executions, so it is wrong if a client leaves out logs silently.
     pub(crate) fn extend(
         &mut self,
         until: Finalized,
@@ -142,12 +145,17 @@ impl Ledger {
         if lacks_logs {
             self.records.push(Record::MissingLogs);
         }
+        if lacks_logs && let LogCoverage::PrunedBefore(first_kept) = reading.coverage {
+            self.skip_pruned_blocks(first_kept.saturating_sub(1), until, &events);
+        }
 
         for event in events {
             match event {
-                Event::Received { from, wei } => self.add_payment(from, wei, roster),
+                Event::Received { from, wei, block } => self.add_payment(from, wei, block, roster),
                 Event::Executed { hash, block } => {
-                    self.records.push(Record::Executed(identify(hash, block, self.nonce)));
+                    let executed = identify(hash, block, self.nonce);
+                    self.records
+                        .push(Record::Executed(Executed { paid_at: self.paid_at, ..executed }));
                     self.nonce = self.nonce.saturating_add(1);
                 }
             }
@@ -165,8 +173,21 @@ impl Ledger {
         self.phase = Some(phase);
 
         // And this records the balance after them.
-        if has_outflow || lacks_logs || self.is_new_phase(phase) {
+        if has_outflow || lacks_logs || (phase == Phase::Staking && !self.has_recorded_staking()) {
             self.record_balance();
+        }
+    }
+
+    /// Records the executions that are missing from `events` as older than those in it, because
+    /// pruning removes the oldest logs. A settlement in `events` then covers them.
+    fn skip_pruned_blocks(&mut self, last_pruned: u64, until: Finalized, events: &[Event]) {
+        self.paid_at = last_pruned;
+
+        let seen = events.iter().filter(|event| matches!(event, Event::Executed { .. })).count();
+        let first_seen_nonce = until.nonce.saturating_sub(seen as u64);
+        if self.nonce < first_seen_nonce {
+            self.records.push(Record::Gap { block: last_pruned.min(until.block) });
+            self.nonce = first_seen_nonce;
         }
     }
 
@@ -178,28 +199,18 @@ impl Ledger {
         }
     }
 
-    /// Whether `phase` differs from the last recorded phase and needs a new balance record. Without
-    /// that record, a beacon node's wrong report about the stake would stay in effect after it had
-    /// been corrected.
-    fn is_new_phase(&self, phase: Phase) -> bool {
-        let mut recorded = self.records.iter().filter_map(|record| match record {
-            Record::Balance { phase, .. } => Some(*phase),
-            _ => None,
-        });
-        if recorded.next_back() == Some(phase) {
-            return false;
-        }
-
-        match phase {
-            Phase::Funding => true,
-            Phase::Staking => self.records.len() < MAX_RECORDS_FOR_PHASE_CHANGES,
-            Phase::Unclear => false,
-        }
+    /// Whether the stake was complete at the last balance record.
+    fn has_recorded_staking(&self) -> bool {
+        let last = self.records.iter().rfind(|record| matches!(record, Record::Balance { .. }));
+        matches!(last, Some(Record::Balance { phase: Phase::Staking, .. }))
     }
 
-    fn add_payment(&mut self, from: ExecutionAddress, wei: Wei, roster: &Roster) {
+    fn add_payment(&mut self, from: ExecutionAddress, wei: Wei, block: u64, roster: &Roster) {
         if wei.is_zero() {
             return;
+        }
+        if wei >= DUST {
+            self.paid_at = block;
         }
         let payer = self.member_for_wallet(from, roster);
 
@@ -339,7 +350,7 @@ impl Ledger {
 /// So knowing an execution's proposal doesn't make it legitimate.
 pub(crate) fn pays_only_members(action: &Action, roster: &Roster) -> bool {
     action.outflows().into_iter().all(|outflow| match outflow {
-        Outflow::Transfer { to, .. } => roster.beneficiary(to).is_some(),
+        Outflow::Transfer { to, wei } => wei.is_zero() || roster.beneficiary(to).is_some(),
         Outflow::FromReserve { reserve, to, .. } => roster
             .position_of_reserve(reserve)
             .is_some_and(|member| roster.position_including_former(to) == Some(member)),

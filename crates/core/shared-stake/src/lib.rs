@@ -12,6 +12,7 @@
 //! - A *position* is a member's `MemberIndex`: their place in the plan.
 //! - A *proposal* is a Safe transaction that the members are asked to sign. An *execution* is one
 //!   that the Safe has run.
+//! - A *settlement* is a payout whose amounts the members enter themselves.
 //! - A *trial* is a Safe transaction that can never run. A member signs it to prove that they
 //!   control their wallet.
 //! - A member's *reserve* is a second Safe, owned by the shared one. It holds their money when it
@@ -25,6 +26,7 @@
 //!                   abi           their functions and events
 //!                   transaction   a Safe transaction: hashes, typed data, execution
 //!                   proposal      what members can propose, and its transaction
+//!                   settlement    how a transaction says that it is a settlement
 //!                   outflow       where any Safe transaction sends money
 //!                   roster        the confirmed wallets; checks a transaction against them
 //!                   entry, codec  signatures, trials and notes, as bytes and as text
@@ -56,7 +58,8 @@
 //! - A payment counts as a member's own money only once it is finalized, and only as long as the
 //!   node knows what every later execution did.
 //! - A payout never takes a member's own money, and a deposit takes only their contribution.
-//! - After uneven transfers, a payout first pays the members who are behind (ADR 62).
+//! - A node only proposes a payout if it can explain the Safe's history since the last settlement,
+//!   and nobody is behind. Any other payout needs its signer to confirm each amount (ADR 62).
 //! - A member's money goes to their confirmed wallet while that is an owner, or to their reserve
 //!   (ADR 57).
 
@@ -77,6 +80,7 @@ mod refusal;
 mod roster;
 mod rules;
 mod safe_change;
+mod settlement;
 mod stake;
 mod state;
 mod titles;
@@ -108,6 +112,7 @@ pub use rules::{
     RefundScope, Request, Review, Rules, Signable, Step, VerifiedSafe,
 };
 pub use safe_change::{SafeChange, SafeChanges};
+pub use settlement::split_settlement;
 pub use stake::{BeaconReading, QueuedDeposit, Stake, ValidatorLifecycle, ValidatorState};
 pub use state::{Payment, SharedStake};
 pub use transaction::{Operation, SafeId, SafeTransaction, Signature, TRIAL_NONCE};

@@ -178,24 +178,11 @@ impl Plan {
 
     /// The largest proportional payout in which no member gets more than their entry in `amounts`.
     pub(crate) fn largest_payout_within(&self, amounts: &[Wei]) -> Vec<Wei> {
-        self.divide(self.implied_totals(amounts).min().unwrap_or_default())
-    }
-
-    /// The total of the smallest proportional payout in which every member gets at least their
-    /// entry in `amounts`, apart from rounding.
-    pub(crate) fn smallest_total_covering(&self, amounts: &[Wei]) -> Wei {
-        self.implied_totals(amounts).max().unwrap_or_default()
-    }
-
-    /// For each member, the total that a payout would need for them to get their entry in
-    /// `amounts`.
-    fn implied_totals(&self, amounts: &[Wei]) -> impl Iterator<Item = Wei> {
-        self.members.iter().zip(amounts).filter_map(|(member, wei)| {
-            wei.get()
-                .saturating_mul(STAKE.get().into())
-                .checked_div(member.part.get().into())
-                .map(Wei::new)
-        })
+        // For each member, the total that a payout would need for them to get their amount.
+        let totals = self.members.iter().zip(amounts).filter_map(|(member, wei)| {
+            wei.get().saturating_mul(STAKE.get().into()).checked_div(member.part.get().into())
+        });
+        self.divide(Wei::new(totals.min().unwrap_or_default()))
     }
 
     /// See [`format_risk_warning`].

@@ -11,6 +11,7 @@ use crate::amount::FIRST_DEPOSIT;
 use crate::cluster::{NodeId, Validator};
 use crate::codec::{Codec, codec_of_fields, serde_as_text};
 use crate::contracts::MULTI_SEND;
+use crate::settlement::split_settlement;
 use crate::transaction::{Operation, SafeId, SafeTransaction, TRIAL_NONCE};
 
 /// The highest fee allowed for a forced exit. The fee comes out of the Safe if the account that
@@ -32,8 +33,8 @@ codec_of_fields!(Transfer: to, wei);
 pub enum Action {
     /// Makes a deposit for the members' validator.
     Deposit { amount: Gwei },
-    /// Pays members, as either a refund or a payout. The two can be the same transaction, so each
-    /// node decides which it is from its own view of the chain.
+    /// Pays members. A refund and a payout can be the same transaction, so each node decides which
+    /// it is from its own view of the chain. A settlement ends with a marker.
     Distribute { transfers: Vec<Transfer> },
     /// Exits the validator with an EIP-7002 request, which doesn't need the validator's key.
     ForceExit { fee_wei: Wei },
@@ -51,6 +52,10 @@ pub enum Action {
 }
 
 impl Action {
+    pub fn is_settlement(&self) -> bool {
+        matches!(self, Self::Distribute { transfers } if split_settlement(transfers).1.is_some())
+    }
+
     /// The ETH that the account sending the execution should include.
     pub const fn executor_wei(&self) -> Wei {
         if let Self::ForceExit { fee_wei } = self { *fee_wei } else { Wei::ZERO }

@@ -142,7 +142,7 @@ pub const fn event_topics() -> [LogTopic; 3] {
 #[derive(Clone, Copy, Debug)]
 pub enum Event {
     /// The Safe has received a payment.
-    Received { from: ExecutionAddress, wei: Wei },
+    Received { from: ExecutionAddress, wei: Wei, block: u64 },
     /// The Safe has used a nonce, and logged either `ExecutionSuccess` or `ExecutionFailure`. There
     /// is no need to tell them apart: Hearth's proposals revert when they fail, so the hash in a
     /// failure log never matches a proposal.
@@ -159,15 +159,20 @@ impl Event {
         let [received, executed @ ..] = event_topics();
         // The second topic is the sender of a payment, or the hash of an execution.
         let [kind, subject] = log.topics.as_slice() else { return None };
+        let block = log.block.number;
 
         if *kind == received {
             let wei = Wei::new(U256::try_from_be_slice(&log.data)?.try_into().ok()?);
-            return Some(Self::Received { from: truncate_to_address(subject.as_bytes()), wei });
+            return Some(Self::Received {
+                from: truncate_to_address(subject.as_bytes()),
+                wei,
+                block,
+            });
         }
         if !executed.contains(kind) {
             return None;
         }
-        Some(Self::Executed { hash: Root::new(*subject.as_bytes()), block: log.block.number })
+        Some(Self::Executed { hash: Root::new(*subject.as_bytes()), block })
     }
 }
 
@@ -199,6 +204,10 @@ impl Reading {
     /// The Safe's nonce at the head.
     pub fn nonce(&self) -> u64 {
         self.safe.contract.as_ref().map_or(0, |safe| safe.nonce)
+    }
+
+    pub(crate) fn has_modules(&self) -> bool {
+        self.safe.contract.as_ref().is_some_and(|safe| safe.has_modules)
     }
 
     pub(crate) fn owners(&self) -> &[ExecutionAddress] {

@@ -74,6 +74,8 @@ pub enum Refusal {
     // Transfers.
     NothingToRefund,
     NothingToPayOut,
+    /// The node can't prove that a proportional payout would be fair.
+    SettlementNeeded,
     /// The Safe holds this much from unknown senders, and the member must first say who sent it.
     AssignmentNeeded {
         wei: Wei,
@@ -164,6 +166,7 @@ impl fmt::Display for Refusal {
             Self::WrongDepositAmount => text!("shared.rule.otherDeposit"),
             Self::NothingToRefund => text!("shared.rule.nothingToRefund"),
             Self::NothingToPayOut => text!("shared.rule.nothingToPayOut"),
+            Self::SettlementNeeded => text!("shared.rule.settlementNeeded"),
             Self::AssignmentNeeded { wei } => {
                 text!("shared.rule.assignmentNeeded", amount = wei.format_eth())
             }

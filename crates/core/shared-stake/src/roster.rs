@@ -15,6 +15,7 @@ use crate::contracts::{FACTORY, SENTINEL, SafeSetup};
 use crate::plan::{Plan, PlanError, check_wallet};
 use crate::proposal::{Action, Decoded, MAX_EXIT_FEE, Transfer};
 use crate::refusal::{Refusal, require};
+use crate::settlement::split_settlement;
 use crate::transaction::{SafeId, SafeTransaction};
 
 /// A plan on one chain, with the replacement wallets that this node's member has confirmed. A
@@ -130,6 +131,7 @@ impl Roster {
         let is_valid = match action {
             Action::Deposit { amount } => (FIRST_DEPOSIT..STAKE).contains(amount),
             Action::Distribute { transfers } => {
+                let (transfers, _) = split_settlement(transfers);
                 for transfer in transfers {
                     recipients.push(self.check_transfer(transfer)?);
                 }

@@ -7,7 +7,7 @@
 //! owners     compares the owners with the confirmed wallets
 //! funding    the payment and the deposit that are due
 //! refund     the amounts of a refund
-//! payout     the amounts of a payout
+//! payout     the amounts of a payout, and when it takes a settlement instead
 //! propose    turns a member's request into a proposal
 //! review     checks any proposal, and collects what its signer must see
 //! sign       signatures and executions

@@ -213,7 +213,7 @@ impl SharedStake {
     }
 
     fn is_pending_payment(&self, event: &Event) -> bool {
-        let Event::Received { from, wei } = *event else { return false };
+        let Event::Received { from, wei, .. } = *event else { return false };
         !wei.is_zero() && self.paying == Some(from)
     }
 
@@ -264,18 +264,11 @@ impl SharedStake {
             Some(signed) => Some(signed.proposal.clone()),
             None => self.guess_proposal(cluster, hash, nonce),
         };
-        let is_signed_by_own_member = match (signed, self.own_wallet(cluster)) {
+        let is_approved = match (signed, self.own_wallet(cluster)) {
             (Some(signed), Some(own_wallet)) => signed.signatures.contains_key(&own_wallet),
             _ => false,
         };
-        Executed {
-            hash,
-            block,
-            proposal,
-            is_approved: is_signed_by_own_member,
-            decoded: None,
-            new_owner: None,
-        }
+        Executed { hash, block, proposal, is_approved, decoded: None, new_owner: None, paid_at: 0 }
     }
 
     /// Looks for the proposal with this hash among the predictable ones and those executed earlier.

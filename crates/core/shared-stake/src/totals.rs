@@ -6,8 +6,8 @@
 //!
 //! - *Held* money came from a member's wallets. A payout leaves it, and a refund returns it.
 //! - *Unassigned* money came from other senders before the stake was complete. A payout leaves it.
-//! - *Doubtful* money came from other senders after that, or in blocks without logs. A payout
-//!   divides it after a warning.
+//! - *Doubtful* money came from other senders after that, or in blocks without logs. While there is
+//!   any, the members have to enter a payout's amounts themselves, as a *settlement*.
 //! - *Common* money is withdrawals and block fees. A payout divides it, and a refund never takes
 //!   it.
 //!
@@ -23,6 +23,7 @@
 //! A member's *reserve* is a second Safe that holds their money when it shouldn't go to their
 //! wallet.
 
+mod baseline;
 mod shortfall;
 mod transfers;
 
@@ -37,6 +38,7 @@ use crate::outflow::Outflow;
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::reading::Reading;
 use crate::roster::Roster;
+use crate::settlement::split_settlement;
 use crate::stake::Phase;
 
 /// What the ledger proves for one member. They may also own unassigned or doubtful money.
@@ -47,20 +49,18 @@ pub(crate) struct MemberTotals {
     /// How much of their own money has gone into the validator's deposits.
     pub(crate) deposited: Wei,
     pub(crate) refunded: Wei,
-    /// All common money that they have received.
+    /// The common money that they have received since the last settlement.
     pub(crate) paid_out: Wei,
+    /// The common money that they received up to and including the last settlement.
+    pub(crate) settled: Wei,
     /// Assignable money that they received and that is counted in `refunded`, but may have been a
     /// payout. This applies if this node's member didn't sign the transfer, and payouts were
     /// possible at the time.
     possible_payout: Wei,
-    /// How much less than their share of the payouts they have received.
-    pub(crate) behind: Wei,
-    /// How much of `behind` the common money covers.
-    pub(crate) arrears: Wei,
     /// The minimum balance that their reserve should have, going by the known transfers.
     pub(crate) in_reserve: Wei,
-    /// What their reserve has paid to someone else.
-    taken_from_reserve: Wei,
+    /// What their reserve has paid to someone else, or a settlement has taken from them.
+    taken: Wei,
 }
 
 impl MemberTotals {
@@ -90,8 +90,11 @@ pub(crate) struct Totals {
     pub(crate) possibly_misassigned: Wei,
     /// Whether the Safe has done anything whose effect this node doesn't know.
     pub(crate) has_unknown_outflow: bool,
-    /// Whether a transfer that was counted as a payout may have been a refund.
-    pub(crate) has_ambiguous_payout: bool,
+    /// Whether that has happened since the last settlement, or a transfer since then may have been
+    /// either a payout or a refund.
+    pub(crate) has_unexplained: bool,
+    /// How much of `possibly_misassigned` is from before the last settlement.
+    settled_misassigned: Wei,
     /// The figures for checking whether the Safe still covers what each member is owed.
     pub(crate) coverage: Coverage,
     /// Hashes of the executions that paid common money to members. Only the history uses them.
@@ -102,9 +105,6 @@ impl Totals {
     /// Replays the ledger's records, followed by one for its final balance.
     pub(crate) fn new(ledger: &Ledger, roster: &Roster, reading: &Reading) -> Self {
         let current = Record::Balance { wei: ledger.balance, phase: reading.stake.phase() };
-        let records = Vec::from_iter(ledger.records().iter().chain([&current]));
-        let last_funding = last_proof_of_funding(&records);
-
         let members = vec![MemberTotals::default(); roster.plan().members().len()];
         let totals = Self { members, ..Self::default() };
         let mut replay = Replay {
@@ -113,13 +113,11 @@ impl Totals {
             roster,
             owners: reading.owners(),
             replaced: Vec::new(),
-            phase: Phase::Unclear,
-            known_common: Wei::ZERO,
-            knows_income: false,
+            phase: Phase::Funding,
+            is_reported_incomplete: reading.stake.phase() == Phase::Funding,
         };
-        for (index, record) in records.into_iter().enumerate() {
-            let is_funding = Some(index) <= last_funding;
-            replay.update_phase(record, is_funding);
+        for record in ledger.records().iter().chain([&current]) {
+            replay.update_phase(record);
             replay.apply(record);
         }
 
@@ -142,7 +140,7 @@ impl Totals {
         self.members.iter().map(|member| member.held).sum()
     }
 
-    fn paid_out(&self) -> Wei {
+    pub(crate) fn paid_out(&self) -> Wei {
         self.members.iter().map(|member| member.paid_out).sum()
     }
 
@@ -181,46 +179,6 @@ impl Totals {
     }
 }
 
-/// The index of the last record which shows that the validator was still being funded, and so can't
-/// have earned anything yet. That is either a deposit from the Safe, or a credible report from the
-/// beacon nodes that the stake was incomplete.
-fn last_proof_of_funding(records: &[&Record]) -> Option<usize> {
-    let mut last = None;
-    // Once the Safe may have made its second deposit, reports of an incomplete stake are ignored.
-    // The beacon node may be lying, or unable to find the validator after a fork.
-    let mut may_have_deposited = false;
-
-    // A report of an incomplete stake that follows one of a complete stake retracts it. It only
-    // counts if no later report says that the stake is complete again.
-    let mut was_reported_complete = false;
-    let mut retraction_index = None;
-
-    for (index, record) in records.iter().enumerate() {
-        match record {
-            Record::Balance { phase: Phase::Funding, .. } if may_have_deposited => {}
-            Record::Balance { phase: Phase::Funding, .. } if was_reported_complete => {
-                retraction_index = Some(index)
-            }
-            Record::Balance { phase: Phase::Funding, .. } => last = Some(index),
-            Record::Balance { phase: Phase::Staking, .. } => {
-                was_reported_complete = true;
-                retraction_index = None;
-            }
-            Record::Gap { .. } => may_have_deposited = true,
-            Record::Executed(executed) => match executed.outflows().as_deref() {
-                None => may_have_deposited = true,
-                Some([Outflow::Deposit(wei)]) => {
-                    last = Some(index);
-                    may_have_deposited = *wei > Wei::from_gwei(FIRST_DEPOSIT);
-                }
-                Some(_) => {}
-            },
-            _ => {}
-        }
-    }
-    last.max(retraction_index)
-}
-
 /// The state of one pass over the ledger's records.
 struct Replay<'a> {
     totals: Totals,
@@ -231,32 +189,25 @@ struct Replay<'a> {
     /// Wallets that the members have replaced so far.
     replaced: Vec<ExecutionAddress>,
     phase: Phase,
-    /// The common money at the last balance record, as long as it is certainly still in the Safe.
-    /// Missing logs don't make this amount doubtful.
-    known_common: Wei,
-    /// Whether there has been a balance record since the last execution. If not, that execution may
-    /// have paid out income that the totals don't include yet.
-    knows_income: bool,
+    /// Whether the beacon nodes report an incomplete stake today.
+    is_reported_incomplete: bool,
 }
 
 impl Replay<'_> {
-    /// Sets the phase in which `record` is interpreted. `is_funding` says that this record or a
-    /// later one shows the validator still being funded.
-    ///
-    /// The Safe's own deposits overrule the beacon nodes, and a later report from the beacon nodes
-    /// overrules an earlier one.
-    fn update_phase(&mut self, record: &Record, is_funding: bool) {
-        if self.totals.is_fully_deposited() {
+    /// Sets the phase in which `record` is interpreted. The Safe's own deposits overrule the beacon
+    /// nodes.
+    fn update_phase(&mut self, record: &Record) {
+        let was_reported_complete = matches!(record, Record::Balance { phase: Phase::Staking, .. });
+        if self.totals.is_fully_deposited() || (was_reported_complete && self.may_be_complete()) {
             self.phase = Phase::Staking;
-        } else if is_funding {
-            self.phase = Phase::Funding;
-        } else if matches!(record, Record::Balance { phase: Phase::Staking, .. }) {
-            self.phase = Phase::Staking;
-        } else if self.phase == Phase::Funding
-            || matches!(record, Record::Balance { phase: Phase::Funding, .. })
-        {
+        } else if self.phase == Phase::Funding && self.totals.has_unknown_outflow {
             self.phase = Phase::Unclear;
         }
+    }
+
+    /// A stake that is incomplete today has never been complete, whatever was reported earlier.
+    fn may_be_complete(&self) -> bool {
+        self.phase != Phase::Funding || !self.is_reported_incomplete
     }
 
     fn apply(&mut self, record: &Record) {
@@ -297,8 +248,8 @@ impl Replay<'_> {
     /// earlier payment, so no member's held money is certain anymore.
     fn apply_unknown_outflow(&mut self) {
         self.totals.has_unknown_outflow = true;
+        self.totals.has_unexplained = true;
         self.totals.reclassify_held_as_doubtful();
-        self.known_common = Wei::ZERO;
         if self.phase != Phase::Staking {
             self.assume_unseen_payments();
         }
@@ -321,12 +272,6 @@ impl Replay<'_> {
             self.totals.unassigned = self.totals.balance_minus_held();
         }
         self.totals.limit_assignable_to_balance();
-
-        // Money that was already known to be common stays common, even if logs are missing since.
-        let wrongly_doubtful = self.known_common.saturating_sub(self.totals.common());
-        take(&mut self.totals.doubtful, wrongly_doubtful);
-        self.known_common = self.totals.common();
-        self.knows_income = true;
     }
 
     fn apply_execution(&mut self, executed: &Executed) {
@@ -337,9 +282,6 @@ impl Replay<'_> {
         {
             self.replaced.retain(|wallet| *wallet != new);
             self.replaced.push(old);
-        }
-        if !outflows.is_empty() {
-            self.known_common = Wei::ZERO;
         }
 
         let mut transfers = Vec::new();
@@ -362,11 +304,22 @@ impl Replay<'_> {
             }
         }
 
+        // The signers can't have agreed about a payment that arrived after the marker's block.
+        let (_, agreed_until) = split_settlement(&transfers);
+        let is_baseline = agreed_until >= Some(executed.paid_at) && self.may_be_complete();
+        if is_baseline {
+            self.phase = Phase::Staking;
+        }
+
         let paid_out_before = self.totals.paid_out();
-        self.apply_transfers(&transfers, executed.is_approved);
-        self.knows_income = false;
+        // The signers of an outdated settlement haven't seen all of the assignable money.
+        let confirms_owners = executed.is_approved && (is_baseline || agreed_until.is_none());
+        self.apply_transfers(&transfers, confirms_owners);
         if self.totals.paid_out() > paid_out_before {
             self.totals.payout_hashes.insert(executed.hash);
+        }
+        if is_baseline {
+            self.totals.start_baseline(self.roster.plan(), executed.is_approved);
         }
     }
 
@@ -417,6 +370,8 @@ impl Replay<'_> {
             add(&mut member.deposited, deposited);
         }
 
+        // Members only deposit while the stake is incomplete.
+        self.phase = Phase::Funding;
         add(&mut self.totals.deposited, wei);
         take(&mut self.totals.balance, wei);
     }

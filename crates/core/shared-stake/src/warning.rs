@@ -35,10 +35,8 @@ pub enum Warning {
     NothingForSigner,
     /// The proposal replaces the signer's own wallet.
     OwnWalletReplaced,
-    /// Up to this much of the payout may be one member's overpayment.
-    MayShareOverpayment { wei: Wei },
-    /// The node lacks part of the history, so it can't tell whether earlier payouts were even.
-    ByShares,
+    /// Going by this node's history, the settlement gives this member too little.
+    Underpaid { wallet: ExecutionAddress, wei: Wei },
     /// This wallet is no longer an owner of the Safe, so its amount goes to the member's reserve.
     Removed { wallet: ExecutionAddress },
     /// The exit would send the stake to a Safe that was changed outside Hearth.
@@ -72,10 +70,11 @@ impl fmt::Display for Warning {
                     amount = wei.format_eth()
                 )
             }
-            Self::MayShareOverpayment { wei } => {
-                text!("shared.caution.mayShareOverpayment", amount = wei.format_eth())
-            }
-            Self::ByShares => text!("shared.caution.byShares"),
+            Self::Underpaid { wallet, wei } => text!(
+                "shared.caution.underpaid",
+                wallet = checksum_address(wallet),
+                amount = wei.format_eth()
+            ),
             Self::Removed { wallet } => {
                 text!("shared.caution.removed", wallet = checksum_address(wallet))
             }
@@ -108,15 +107,8 @@ pub enum RequiredCheck {
     OwnPayment,
     /// The beacon nodes report this much stake that no known deposit from the Safe accounts for.
     Stake { wei: Wei },
-    /// Neither the Safe's recorded history nor a beacon node shows whether the stake was deposited.
-    History,
-    /// A payout includes money that may be one member's.
-    Overpayment,
-    /// This member has received this much less than their share, and a payout may not leave enough
-    /// to make up for it.
-    Behind { wallet: ExecutionAddress, wei: Wei },
-    /// A payout only pays the members who are behind, going by the earlier transfers.
-    CatchUp,
+    /// The node can't prove that each member is owed their amount in a payout.
+    Amounts,
     /// A refund of everything leaves money from unknown senders in the Safe. The amount is in a
     /// warning, because anyone could keep changing it while the signer reads the question.
     LeftOut,
@@ -126,16 +118,7 @@ impl fmt::Display for RequiredCheck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&match self {
             Self::OwnPayment => text!("shared.doubt.ownPayment"),
-            Self::History => text!("shared.doubt.history"),
-            Self::Overpayment => text!("shared.doubt.overpayment"),
-            Self::Behind { wallet, wei } => {
-                text!(
-                    "shared.doubt.behind",
-                    name = checksum_address(wallet),
-                    amount = wei.format_eth()
-                )
-            }
-            Self::CatchUp => text!("shared.doubt.catchUp"),
+            Self::Amounts => text!("shared.doubt.amounts"),
             Self::LeftOut => text!("shared.doubt.leftOut"),
             Self::Stake { wei } => text!("shared.doubt.stake", amount = wei.format_eth()),
         })

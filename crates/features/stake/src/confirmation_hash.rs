@@ -171,10 +171,7 @@ impl HashFields for RequiredCheck {
         match self {
             Self::OwnPayment => hasher.variant("own-payment"),
             Self::Stake { wei } => hasher.variant("stake").field(wei),
-            Self::History => hasher.variant("history"),
-            Self::Overpayment => hasher.variant("overpayment"),
-            Self::Behind { wallet, wei } => hasher.variant("behind").field(wallet).field(wei),
-            Self::CatchUp => hasher.variant("catch-up"),
+            Self::Amounts => hasher.variant("amounts"),
             Self::LeftOut => hasher.variant("left-out"),
         }
     }

@@ -245,7 +245,7 @@ fn own_question(copy: &PlanCopy, action: &Action) -> Option<String> {
             let safe = checksum_address(&copy.safe());
             Some(text!("shared.app.firstDeposit", validator = copy.validator, safe))
         }
-        // Only the Safe's history shows who is owed a refund or is behind on payouts.
+        // Only the Safe's history shows who is owed a refund, or how much in a settlement.
         Action::Distribute { .. } if !is_proportional_payout(copy, action) => {
             Some(text!("shared.app.uneven"))
         }

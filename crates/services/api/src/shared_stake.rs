@@ -321,6 +321,9 @@ pub enum SharedKind {
     /// Returns what members have paid above their parts.
     RefundExcess,
     Payout,
+    /// A payout whose amounts the members enter, because the node can't prove a proportional one
+    /// fair. Whatever it leaves in the Safe belongs to all members by shares.
+    Settlement,
     ForceExit,
     ReplaceWallet,
     /// Pays a reserve to its member.
@@ -438,7 +441,7 @@ pub enum SharedAction {
     },
 }
 
-/// What a member wants to propose. The node computes the amounts.
+/// What a member wants to propose. The node computes the amounts, except in a settlement.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
@@ -463,6 +466,14 @@ pub enum SharedIntent {
         #[cfg_attr(test, ts(type = "Array<number>"))]
         reserved: Vec<MemberIndex>,
     },
+    Settlement {
+        /// What each member gets. A member who isn't listed gets nothing.
+        amounts: Vec<SharedAssignment>,
+        /// Positions whose amounts go to their reserves, as in `Payout`.
+        #[serde(default)]
+        #[cfg_attr(test, ts(type = "Array<number>"))]
+        reserved: Vec<MemberIndex>,
+    },
     ForceExit,
     /// The new wallet must have signed a trial on any member's node.
     ReplaceWallet {
@@ -477,7 +488,7 @@ pub enum SharedIntent {
     Cancel,
 }
 
-/// Money of unknown origin that belongs to a member.
+/// An amount that the user says belongs to a member.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
@@ -514,7 +525,7 @@ pub struct SharedConfirmations {
     /// The position of the member who asked for the replacement. The new wallet gets their share.
     #[cfg_attr(test, ts(type = "number | null"))]
     pub replaced: Option<MemberIndex>,
-    /// Whether the member has checked a payment or a stake that the node cannot explain.
+    /// Whether the member has checked a payment, a stake or amounts that the node cannot explain.
     pub doubt: bool,
 }
 

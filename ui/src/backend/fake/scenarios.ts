@@ -500,6 +500,7 @@ export const SCENARIOS = {
   "shared-claim": shares("claim"),
   "shared-refunded": shares("refunded"),
   "shared-overpaid": shares("overpaid"),
+  "shared-unexplained": shares("unexplained"),
   "shared-shortfall": (world: World) => {
     shares("shortfall")(world);
     const kind = { code: "safe_shortfall", reason: SHORTFALL.reason, certain: true } as const;
@@ -623,7 +624,8 @@ export const SCENARIOS = {
       remedy: "Permanently stop every client that signs for it, then try again after 14:21.",
       details: null,
     };
-    usesSsv(world, { failed: { task: "make", error, retry_ms: START_MS + 19 * MINUTE } });
+    const failed = { task: "make" as const, error, retry_ms: START_MS + 19 * MINUTE, fee_recipient: null };
+    usesSsv(world, { failed, opened: { validators: [`0x${"a6".repeat(48)}`], warnings: [], fee_recipient: null } });
   },
   "first-start": (world: World) => {
     lacksClients(world, null);

@@ -42,6 +42,7 @@ const TITLES: Record<SharedKind, string> = {
   refund: "Refund all payments",
   refund_excess: "Refund an overpayment",
   payout: "Pay out 1 ETH",
+  settlement: "Pay out 1 ETH as a settlement",
   force_exit: "Force the exit",
   replace_wallet: "Replace a wallet",
   release: "Release a reserve",
@@ -58,6 +59,7 @@ const EFFECTS: Partial<Record<SharedKind, string>> = {
   pay: texts["shared.effect.pay"],
   deposit: texts["shared.effect.first"],
   payout: texts["shared.app.effect.byParts"].replace("{own}", "0.25 ETH"),
+  settlement: texts["shared.effect.settlement"],
   refund: texts["shared.effect.refund"],
 };
 const DAY_MS = 86_400_000;
@@ -73,6 +75,24 @@ function transfers(each: number): SharedTransfer[] {
     amount_wei: wei(each),
     reserved: false,
   }));
+}
+
+/** The transfers of a settlement that this action proposes, and the question that names them. */
+function settlementIn(action: SharedAction): Pick<PrepareSharedReply, "transfers" | "asks"> | null {
+  if (action.kind !== "propose" || action.proposal.kind !== "settlement") return null;
+
+  const { amounts } = action.proposal;
+  const all = transfers(0).map((transfer) => ({
+    ...transfer,
+    ...amounts.find(({ position }) => position === transfer.position),
+  }));
+  const named = all.map(({ name, to, amount_wei: amount }) =>
+    texts["shared.question.gets"]
+      .replace("{name}", `${name} (${to})`)
+      .replace("{amount}", `${String(Number(amount) / 1e18)} ETH`),
+  );
+  const text = [...named, texts["shared.doubt.amounts"], texts["shared.question.settlement"]].join(" ");
+  return { transfers: all.filter((transfer) => transfer.amount_wei !== "0"), asks: { kind: "doubt", text } };
 }
 
 function receipt(kind: "deposit" | "payout", ether: number, daysAgo: number): SharedReceipt {
@@ -131,6 +151,7 @@ export type SharedScene =
   | "claimed"
   | "refunded"
   | "overpaid"
+  | "unexplained"
   | "shortfall"
   | "acknowledged"
   | "staking"
@@ -256,6 +277,12 @@ const SCENES: Record<SharedScene, Scene> = {
     allows: [...STAKING.allows, "refund_excess"],
     unknown_origin_wei: wei(0.4),
     member: (at) => (at === 0 ? { paid_wei: wei(16), overpaid_wei: wei(8), waiting_wei: wei(8.25) } : {}),
+  },
+  unexplained: {
+    ...STAKING,
+    allows: ["settlement", "force_exit", "replace_wallet", "cancel"],
+    member: () => ({ waiting_wei: null, paid_out_wei: null, earned_wei: null }),
+    then: "staking",
   },
   shortfall: {
     ...CHANGED,
@@ -426,6 +453,7 @@ export class FakeSharedStake implements SharedStakeShell {
     const isMessage = ["trial", "propose", "sign"].includes(action.kind);
     const asks = kind === "refund" && this.view().unknown_origin_wei !== null;
     if (seen !== null && asks && !confirmations.assignment) throw refusal("Confirm the assignment.");
+    if (seen !== null && kind === "settlement" && !confirmations.doubt) throw refusal("Confirm the amounts.");
     if (seen !== null && kind === "pay") this.#payment = { amount_wei: wei(8), at_ms: 0, result: { kind: "unknown" } };
 
     const each = kind === "payout" ? 0.25 : kind === "refund" ? 8 : 0;
@@ -450,6 +478,7 @@ export class FakeSharedStake implements SharedStakeShell {
       transfers: each === 0 ? [] : transfers(each),
       ...(!isMessage && { fee_wei: FEE_WEI }),
       asks: asks ? { kind: "assignment", text: texts["shared.question.assignment"] } : null,
+      ...settlementIn(action),
       proposal: null,
       domain_hash: isMessage ? `0x${"5d0c91e7".repeat(8)}` : null,
       message_hash: isMessage ? `0x${"a34f7b20".repeat(8)}` : null,

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { SharedAction, SharedStakeView } from "$api";
+  import type { SharedAction, SharedIntent, SharedStakeView } from "$api";
 
   import Confirmation from "../../components/Confirmation.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
@@ -7,12 +7,12 @@
   import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
-  import { assignmentError, exactEther, namesAt, weiIn } from "./words";
+  import { assignmentError, exactEther, namesAt, settlementError, weiIn } from "./words";
 
   /**
-   * The form for proposing a payout or a refund from a shared stake's Safe. For a refund, the user enters who sent any
-   * money from an unknown sender. They can also choose members whose money goes to a reserve, which holds it for them
-   * while their wallet can't receive ETH.
+   * The form for proposing a payout, a settlement or a refund from a shared stake's Safe. For a settlement, the user
+   * enters each member's amount, and for a refund, who sent any money from an unknown sender. They can also choose
+   * members whose money goes to a reserve, which holds it for them while their wallet can't receive ETH.
    */
   let {
     shared,
@@ -21,7 +21,7 @@
     onready,
   }: {
     shared: SharedStakeView;
-    kind: "payout" | "refund" | "refund_excess";
+    kind: "payout" | "settlement" | "refund" | "refund_excess";
     busy: boolean;
     onready: (action: SharedAction) => void;
   } = $props();
@@ -29,34 +29,43 @@
   // Both are keyed by the member's position.
   const typedAmounts = $state<Record<number, string>>({});
   const usesReserve = $state<Record<number, boolean>>({});
-  // The amount fields disappear if the node identifies the sender in the meantime, so ignore what was typed in them.
-  const assignedAmounts: Record<number, string> = $derived(unknownWei === null ? {} : typedAmounts);
+  // A refund's fields disappear if the node identifies the sender in the meantime, so ignore what was typed in them.
+  const hasAmounts = $derived(kind === "settlement" || (kind !== "payout" && unknownWei !== null));
+  const enteredAmounts: Record<number, string> = $derived(hasAmounts ? typedAmounts : {});
+  const amountsError = $derived(kind === "settlement" ? settlementError : assignmentError);
 
-  function propose(): void {
+  function intent(): SharedIntent {
     const positions = members.map(({ position }) => position);
     const reserved = positions.filter((position) => usesReserve[position]);
-    const assignment = positions
-      .map((position) => ({ position, amount_wei: weiIn(assignedAmounts[position] ?? "") ?? "0" }))
+    const amounts = positions
+      .map((position) => ({ position, amount_wei: weiIn(enteredAmounts[position] ?? "") ?? "0" }))
       .filter((entry) => entry.amount_wei !== "0");
-    onready({
-      kind: "propose",
-      proposal:
-        kind === "payout"
-          ? { kind, reserved }
-          : { kind: "refund", only_excess: kind === "refund_excess", assignment, reserved },
-    });
+
+    if (kind === "payout") return { kind, reserved };
+    if (kind === "settlement") return { kind, amounts, reserved };
+    return { kind: "refund", only_excess: kind === "refund_excess", assignment: amounts, reserved };
+  }
+
+  function propose(): void {
+    onready({ kind: "propose", proposal: intent() });
   }
 </script>
 
 <Form>
   <p>{t(`shared.purpose.${kind}`)}</p>
-  {#if kind !== "payout" && unknownWei !== null}
+  {#if kind === "settlement"}
+    <p>{t("shared.form.enter.settlement", { amount: exactEther(shared, shared.balance_wei ?? "0") })}</p>
+  {:else if kind !== "payout" && unknownWei !== null}
     <p><strong>{t("shared.form.assign", { amount: exactEther(shared, unknownWei) })}</strong></p>
     <p>{t(`shared.form.enter.${kind}`)}</p>
+  {/if}
+  {#if hasAmounts}
     <div class="amounts">
       {#each members as { position } (position)}
         <TextField
-          label={t("shared.form.sentBy", { name: namesAt(shared, [position]) })}
+          label={t(kind === "settlement" ? "shared.form.owedTo" : "shared.form.sentBy", {
+            name: namesAt(shared, [position]),
+          })}
           placeholder="0"
           bind:value={() => typedAmounts[position] ?? "", (text) => (typedAmounts[position] = text)}
         />
@@ -75,7 +84,7 @@
   <SubmitButton
     kind="first"
     {busy}
-    missing={assignmentError(shared, Object.values(assignedAmounts))}
+    missing={amountsError(shared, Object.values(enteredAmounts))}
     next={t("shared.form.next")}
     onclick={propose}
   >

@@ -38,7 +38,8 @@ export function feeWarning(shared: SharedStakeView, action: SharedAction, reply:
 /** Whether a payout is too small to recommend. */
 export function isDustPayout(shared: SharedStakeView): boolean {
   const amount = payableWei(shared);
-  if (shared.step === "exited" || amount >= WORTHWHILE_WEI) return false;
+  const isKnown = shared.members.every((member) => member.waiting_wei !== null);
+  if (!isKnown || shared.step === "exited" || amount >= WORTHWHILE_WEI) return false;
   return amount < (knownFee(shared.payout_fee_wei) ?? DUST_WEI);
 }
 

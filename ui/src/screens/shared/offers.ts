@@ -26,7 +26,15 @@ const USUAL_ACTION = {
 } as const satisfies Record<SharedStep, SharedKind>;
 
 /** The actions that are rarely needed. A payout is listed too, because only this version of it can use reserves. */
-const RARE_ACTIONS = ["payout", "refund", "refund_excess", "force_exit", "replace_wallet", "cancel"] as const;
+const RARE_ACTIONS = [
+  "payout",
+  "settlement",
+  "refund",
+  "refund_excess",
+  "force_exit",
+  "replace_wallet",
+  "cancel",
+] as const;
 export type RareKind = (typeof RARE_ACTIONS)[number];
 
 /** An action, or the form that leads to one. */
@@ -47,13 +55,13 @@ export function showsClaim(shared: SharedStakeView): boolean {
   return shared.asks_for_claim === true || shared.claimed_wei !== undefined;
 }
 
-type NextAction = { kind: (typeof USUAL_ACTION)[SharedStep] | "refund_excess"; choice: Choice };
+type NextAction = { kind: (typeof USUAL_ACTION)[SharedStep] | "settlement" | "refund_excess"; choice: Choice };
 
 /** What the user can do next, most urgent first. It's empty while they have to wait, or to answer a question. */
 export function nextActions(shared: SharedStakeView): NextAction[] {
   if (shared.asks_for_claim === true) return [];
 
-  const usual = usualAction(shared);
+  const usual = usualAction(shared) ?? settlement(shared);
   const refund = overpaymentRefund(shared);
   // While staking, the usual action only pays out rewards, which is less urgent than a refund.
   const ordered = shared.step === "staking" ? [refund, usual] : [usual, refund];
@@ -79,6 +87,13 @@ function usualAction(shared: SharedStakeView): NextAction | null {
   }
 }
 
+/** The node offers this in place of a payout that it can't prove fair. */
+function settlement(shared: SharedStakeView): NextAction | null {
+  const kind = "settlement";
+  if (offerOf(shared, kind)?.refusal !== null) return null;
+  return shared.proposals.some((one) => one.refusal === null) ? null : { kind, choice: choiceOf(kind) };
+}
+
 function overpaymentRefund(shared: SharedStakeView): NextAction | null {
   const kind = "refund_excess";
   if (offerOf(shared, kind)?.refusal !== null || !shared.members.some(needsRefund)) return null;
@@ -92,14 +107,14 @@ function needsRefund({ overpaid_wei: overpaid }: SharedMember): boolean {
   return overpaid !== undefined && BigInt(overpaid) >= MIN_SUGGESTED_REFUND_WEI;
 }
 
-/** The rarely needed actions, each with its refusal. Refused ones are hidden if they don't apply at this stage. */
+/** The rarely needed actions, each with its refusal. Refused ones are hidden if they don't apply right now. */
 export function rareOffers(shared: SharedStakeView): { kind: RareKind; refusal: string | null }[] {
   const otherStageKinds: RareKind[] = isFunding(shared) ? ["payout", "force_exit"] : ["refund"];
   return RARE_ACTIONS.flatMap((kind) => {
     const refusal = offerOf(shared, kind)?.refusal;
     if (refusal === undefined) return [];
 
-    const isHidden = refusal !== null && otherStageKinds.includes(kind);
+    const isHidden = refusal !== null && (kind === "settlement" || otherStageKinds.includes(kind));
     return isHidden ? [] : [{ kind, refusal }];
   });
 }

@@ -4,7 +4,16 @@ import { grouped } from "../../lib/format";
 import { t } from "../../lib/messages";
 
 /** The kinds of transaction that a shared stake's Safe executes. Refunding an overpayment is listed as a refund. */
-const KINDS = ["deposit", "payout", "refund", "force_exit", "replace_wallet", "release", "cancel"] as const;
+const KINDS = [
+  "deposit",
+  "payout",
+  "settlement",
+  "refund",
+  "force_exit",
+  "replace_wallet",
+  "release",
+  "cancel",
+] as const;
 
 const dateAndTime = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
 

@@ -45,16 +45,32 @@ export function weiIn(typed: string): string | null {
   return BigInt(whole + decimals.padEnd(18, "0")).toString();
 }
 
-/** Why these typed amounts can't come out of the money of unknown origin; `null` if they can. */
-export function assignmentError(shared: SharedStakeView, typed: readonly string[]): string | null {
+/** The sum of these typed amounts in wei, or `null` if one of them isn't a number. */
+function sumOf(typed: readonly string[]): bigint | null {
   let sum = 0n;
   for (const wei of typed.map(weiIn)) {
-    if (wei === null) return t("stake.needsAmount");
+    if (wei === null) return null;
     sum += BigInt(wei);
   }
+  return sum;
+}
+
+/** Why these typed amounts can't come out of the money of unknown origin; `null` if they can. */
+export function assignmentError(shared: SharedStakeView, typed: readonly string[]): string | null {
+  const sum = sumOf(typed);
+  if (sum === null) return t("stake.needsAmount");
 
   const unknown = shared.unknown_origin_wei ?? "0";
   return sum > BigInt(unknown) ? t("shared.form.aboveUnknown", { total: exactEther(shared, unknown) }) : null;
+}
+
+/** Why the Safe can't pay out these typed amounts; `null` if it can. */
+export function settlementError(shared: SharedStakeView, typed: readonly string[]): string | null {
+  const sum = sumOf(typed);
+  if (sum === null || sum === 0n) return t("stake.needsAmount");
+
+  const balance = shared.balance_wei ?? "0";
+  return sum > BigInt(balance) ? t("shared.form.aboveBalance", { total: exactEther(shared, balance) }) : null;
 }
 
 /** A member's name is only known once they've verified their wallet. Until then, its address is shown. */

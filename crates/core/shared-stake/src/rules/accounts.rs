@@ -5,7 +5,7 @@
 //! returns members' own payments. A member's *reserve* is a second Safe that holds their money when
 //! it shouldn't go to their wallet.
 
-use hearth_types::{ExecutionAddress, Gwei, MemberIndex, Wei};
+use hearth_types::{Gwei, MemberIndex, Wei};
 
 use super::Rules;
 use crate::amount::{DUST, portion, without_dust};
@@ -46,14 +46,8 @@ pub struct Accounts {
 /// One member's money.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Account {
-    pub wallet: ExecutionAddress,
-    /// The member's agreed contribution to the 32 ETH.
-    pub part: Gwei,
     /// Whether this is the member who runs this node.
     pub is_own: bool,
-    /// The index of the node at which the member verified their wallet. `None` if that wasn't any
-    /// of the cluster's current nodes.
-    pub operator: Option<usize>,
     /// The member's payments minus their refunds. `None` if they may have paid more than `proven`.
     pub paid: Option<Wei>,
     /// The member's payments minus their refunds, as far as the Safe's logs show them.
@@ -64,8 +58,9 @@ pub struct Account {
     pub overpaid: Wei,
     /// The member's share of the validator's balance, or `None` if that balance is unknown.
     pub in_validator: Option<Wei>,
-    /// The member's own money, and their share of the next payout.
-    pub in_safe: Wei,
+    /// The member's own money, and their share of the common money. `None` if the node can't
+    /// explain the Safe's history.
+    pub in_safe: Option<Wei>,
     /// The sum of the member's payouts, including those to their reserve. `None` if money may have
     /// left the Safe in a way that this node can't trace.
     pub paid_out: Option<Wei>,
@@ -73,7 +68,6 @@ pub struct Account {
     /// `in_validator` or `paid_out` is unknown, or if the next payout may include a member's
     /// payment.
     pub earned: Option<i128>,
-    pub reserve: ExecutionAddress,
     pub in_reserve: Wei,
 }
 
@@ -99,14 +93,12 @@ impl Rules<'_> {
     }
 
     pub fn accounts(&self) -> Accounts {
-        let operators = MemberIndex::enumerate(self.state.node_index_by_member(self.cluster));
+        let positions = self.state.plan().positions();
         let assignable = self.head_totals.assignable();
         let has_refunded = self.head_totals.members.iter().any(|member| member.refunded >= DUST);
 
         Accounts {
-            members: operators
-                .filter_map(|(position, operator)| self.account(position, operator))
-                .collect(),
+            members: positions.filter_map(|position| self.account(position)).collect(),
             balance: self.reading.safe.balance,
             unknown_origin: if self.seems_complete { without_dust(assignable) } else { assignable },
             is_refunded: has_refunded
@@ -116,9 +108,22 @@ impl Rules<'_> {
         }
     }
 
-    fn account(&self, position: MemberIndex, operator: Option<usize>) -> Option<Account> {
-        let plan = self.state.plan();
-        let part = plan.members().get(position.as_usize())?.part;
+    /// A member's share of the common money, allowing for what each member has been paid already.
+    fn unpaid_share(&self, part: Gwei, paid_out: Wei) -> Option<Wei> {
+        if !self.seems_complete {
+            return Some(Wei::ZERO);
+        }
+        if !self.knows_history() {
+            return None;
+        }
+
+        let common = self.head_totals.common();
+        let share = portion(common.saturating_add(self.head_totals.paid_out()), part);
+        Some(share.saturating_sub(paid_out).min(common))
+    }
+
+    fn account(&self, position: MemberIndex) -> Option<Account> {
+        let part = self.state.plan().members().get(position.as_usize())?.part;
         let head = self.head_totals.members.get(position.as_usize())?;
         let finalized = self.finalized_totals.members.get(position.as_usize())?;
         let contribution =
@@ -143,34 +148,30 @@ impl Rules<'_> {
             }
             Stake::Complete { balance, .. } => Some(portion(Wei::from_gwei(balance), part)),
         };
-        let next_payout_share =
-            if self.seems_complete { *self.payable().get(position.as_usize())? } else { Wei::ZERO };
+        let unpaid_share = self.unpaid_share(part, head.paid_out);
 
         let knows_payouts = knows_executions || !self.seems_complete;
-        let paid_out = if knows_payouts { Some(head.paid_out) } else { None };
+        let received = head.paid_out.saturating_add(head.settled);
+        let paid_out = if knows_payouts { Some(received) } else { None };
         let knows_income = self.seems_complete && self.head_totals.doubtful < DUST;
-        let earned = match (in_validator, paid_out) {
-            (Some(staked), Some(paid_out)) if knows_income => {
-                let total: Wei = [staked, next_payout_share, paid_out].iter().sum();
+        let earned = match (in_validator, unpaid_share, paid_out) {
+            (Some(staked), Some(unpaid), Some(paid_out)) if knows_income => {
+                let total: Wei = [staked, unpaid, paid_out].iter().sum();
                 total.get().checked_signed_diff(Wei::from_gwei(part).get())
             }
             _ => None,
         };
 
         Some(Account {
-            wallet: self.state.roster.wallet(position)?,
-            part,
             is_own: self.state.own_position(self.cluster) == Some(position),
-            operator,
             paid,
             proven: head.paid(),
             unfinalized: head.paid().saturating_sub(finalized.paid()),
             in_validator,
-            in_safe: head.held.saturating_add(next_payout_share),
+            in_safe: unpaid_share.map(|wei| wei.saturating_add(head.held)),
             overpaid: head.held.saturating_sub(contribution),
             paid_out,
             earned,
-            reserve: *plan.reserves().get(position.as_usize())?,
             in_reserve: self
                 .reading
                 .reserves

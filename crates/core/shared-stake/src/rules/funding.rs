@@ -13,7 +13,6 @@ use super::{ProposalKind, Rules, VerifiedSafe, excess_over};
 use crate::amount::{DUST, FIRST_DEPOSIT, SECOND_DEPOSIT, STAKE, portion_rounded_up};
 use crate::answers::Claim;
 use crate::cluster::Cluster;
-use crate::proposal::Action;
 use crate::reading::Reading;
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
@@ -216,33 +215,13 @@ impl Rules<'_> {
     }
 
     pub(super) fn review_deposit(&self, amount: Gwei) -> Result<Findings, Refusal> {
-        require(
-            amount == self.due_deposit()? || self.is_agreed_top_up(amount),
-            Refusal::WrongDepositAmount,
-        )?;
+        require(amount == self.due_deposit()?, Refusal::WrongDepositAmount)?;
 
         let mut findings = Findings::new(ProposalKind::Deposit);
         // Whatever a member's own payments don't cover must come from the assignable money.
         self.add_assignment(&mut findings, self.unpaid_by_member(&self.finalized_totals));
         findings.required_checks.extend(self.unexplained_stake_check());
         Ok(findings)
-    }
-
-    /// Whether `amount` is exactly what the validator lacks, and at least two members have signed a
-    /// deposit of that amount.
-    ///
-    /// Earlier versions of Hearth propose such a deposit after someone has deposited directly,
-    /// without the Safe. It stays valid once a second member has signed it.
-    fn is_agreed_top_up(&self, amount: Gwei) -> bool {
-        let completes_stake =
-            matches!(self.stake, Stake::Incomplete { missing, .. } if missing == amount);
-        if !completes_stake || self.head_totals.has_not_deposited() {
-            return false;
-        }
-
-        self.state.pool.proposals.values().any(|signed| {
-            signed.proposal.action == Action::Deposit { amount } && signed.signatures.len() > 1
-        })
     }
 
     /// The warning to show with a payment, if the Safe has money that this member could claim.

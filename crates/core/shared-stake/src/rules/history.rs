@@ -38,7 +38,7 @@ impl Rules<'_> {
         let roster = &self.state.roster;
         let is_execution_or_member_payment = |event: Event| match event {
             Event::Executed { .. } => true,
-            Event::Received { from, wei } => {
+            Event::Received { from, wei, .. } => {
                 !wei.is_zero() && roster.position_including_former(from).is_some()
             }
         };
@@ -93,6 +93,7 @@ impl Rules<'_> {
         // `Self::kind` tells a payout from a refund by today's balances, which say nothing about a
         // past transfer. Use the classification from the ledger's replay instead.
         Some(match action {
+            Action::Distribute { .. } if action.is_settlement() => ProposalKind::Settlement,
             Action::Distribute { .. }
                 if self.head_totals.payout_hashes.contains(&executed.hash) =>
             {

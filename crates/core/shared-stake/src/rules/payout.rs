@@ -1,23 +1,13 @@
 //! Payouts, which divide the members' common money (withdrawals and block fees) in proportion to
 //! their contributions.
 //!
-//! The Safe's balance has four parts. This example is in ETH:
+//! A node only proposes a payout if it can prove it fair. It must be able to explain the Safe's
+//! history, no member may be behind on earlier payouts, and none of the money may be *doubtful*,
+//! that is, possibly one member's own. Otherwise the members enter the amounts themselves, as a
+//! *settlement*, and only the history after that matters.
 //!
-//! ```text
-//! held        1.0  paid in by a member's wallet, and still theirs
-//! unassigned  0.5  from unknown senders, before the stake was complete
-//! doubtful    1.2  may be common money or one member's, e.g. from unknown senders since then
-//! common      0.8  certainly belongs to all members together
-//!
-//! next_payout_total  = common + doubtful              = 2.0  what this node proposes
-//! balance_minus_held = common + doubtful + unassigned = 2.5  the most that it accepts
-//! ```
-//!
-//! So a payout can exceed the common money. The signer is then warned that the excess may be one
-//! member's overpayment, and must confirm that it isn't. Paying out 2.0 here has an excess of 1.2.
-//!
-//! If another tool has paid the members unevenly, payouts leave enough common money for those who
-//! are behind. Once only that is left, the next payout is a *catch-up*, which pays just them.
+//! Nodes can have different histories. So a node that can't prove a peer's payout fair doesn't
+//! refuse it, but has its member confirm each amount.
 
 use hearth_types::Wei;
 
@@ -30,24 +20,22 @@ use crate::warning::{RequiredCheck, Warning};
 
 impl Rules<'_> {
     /// Checks that the stake is complete, or may be, so that payouts are allowed. Returns anything
-    /// that the signer has to verify about the stake themselves, or `Ok(None)` if the Safe's own
-    /// deposits prove it complete.
-    pub(super) fn check_payouts_open(&self) -> Result<Option<RequiredCheck>, Refusal> {
+    /// that the signer has to verify themselves, or `Ok(None)` if the Safe's own deposits prove the
+    /// stake complete.
+    fn check_payouts_open(&self) -> Result<Option<RequiredCheck>, Refusal> {
         if self.finalized_totals.is_fully_deposited() || self.stake.is_complete() {
             return Ok(self.unexplained_stake_check());
         }
 
         // A node that has lost its history must still pay out when no beacon node shows the
         // validator.
-        let may_have_deposited = self.may_have_deposited();
-        match self.stake {
-            Stake::Unknown if may_have_deposited => Ok(Some(RequiredCheck::History)),
-            Stake::Unknown => Err(Refusal::StakeUnknown),
-            Stake::Incomplete { deposited, .. } if deposited.get() == 0 && may_have_deposited => {
-                Ok(Some(RequiredCheck::History))
-            }
-            _ => Err(Refusal::StakeIncomplete),
-        }
+        let refusal = match self.stake {
+            Stake::Unknown => Refusal::StakeUnknown,
+            Stake::Incomplete { deposited, .. } if deposited.get() == 0 => Refusal::StakeIncomplete,
+            _ => return Err(Refusal::StakeIncomplete),
+        };
+        require(self.may_have_deposited(), refusal)?;
+        Ok(Some(RequiredCheck::Amounts))
     }
 
     /// Whether the Safe may have made both deposits. That includes the case where it has executed
@@ -57,99 +45,75 @@ impl Rules<'_> {
             || (self.finalized_totals.has_unknown_outflow && self.reading.nonce() >= 2)
     }
 
+    /// Whether this node can explain the history since the last settlement. A module can move
+    /// money without leaving any trace in it.
+    pub(super) fn knows_history(&self) -> bool {
+        self.head_totals.is_explained() && !self.reading.has_modules()
+    }
+
+    pub(super) fn is_even(&self) -> bool {
+        self.head_totals.is_even(self.state.plan())
+    }
+
     /// The amounts of a new payout, by member.
-    ///
-    /// A catch-up comes last, because it may never succeed. The signers may disagree with it, and a
-    /// member can stay behind by paying into the Safe just before it executes.
-    pub(super) fn next_payout(&self) -> Vec<Wei> {
-        let catch_up = self.catch_up();
-        if catch_up.iter().all(|wei| wei.is_zero()) {
-            return self.state.plan().divide(self.next_payout_total());
-        }
+    pub(super) fn next_payout(&self) -> Result<Vec<Wei>, Refusal> {
+        self.check_payouts_open()?;
+        let totals = &self.head_totals;
+        let total = totals.balance_minus_held().saturating_sub(without_dust(totals.unassigned));
+        let shares = self.state.plan().divide(total);
+        require(shares.iter().any(|wei| !wei.is_zero()), Refusal::NothingToPayOut)?;
 
-        let spare = self.common_beyond_arrears();
-        if spare >= DUST { self.state.plan().divide(spare) } else { catch_up }
+        let is_proven = self.knows_history() && self.is_even() && totals.doubtful < DUST;
+        require(is_proven, Refusal::SettlementNeeded)?;
+        Ok(shares)
     }
 
-    /// The common money that isn't needed for a catch-up.
-    fn common_beyond_arrears(&self) -> Wei {
-        self.head_totals.common().saturating_sub(self.arrears().iter().sum())
-    }
-
-    /// What each member gets if everything is paid out, including any catch-up.
-    pub(super) fn payable(&self) -> Vec<Wei> {
-        let catch_up = self.catch_up();
-        let rest = self.next_payout_total().saturating_sub(catch_up.iter().sum());
-        let shares = self.state.plan().divide(rest);
-        shares.into_iter().zip(catch_up).map(|(share, wei)| share.saturating_add(wei)).collect()
-    }
-
-    /// The catch-up that this node proposes. It proposes none without the whole history, because a
-    /// transaction that it doesn't know may have evened things out.
-    fn catch_up(&self) -> Vec<Wei> {
-        if self.head_totals.has_unknown_outflow {
-            return vec![Wei::ZERO; self.head_totals.members.len()];
-        }
-        self.arrears()
-    }
-
-    /// The most that a catch-up may pay each member.
-    pub(super) fn arrears(&self) -> Vec<Wei> {
-        self.head_totals.members.iter().map(|member| member.arrears).collect()
-    }
-
-    /// The amount that payouts divide: the common and doubtful money, plus the unassigned money if
-    /// that is below [`DUST`].
-    fn next_payout_total(&self) -> Wei {
-        self.head_totals
-            .balance_minus_held()
-            .saturating_sub(without_dust(self.head_totals.unassigned))
-    }
-
-    /// Checks that `amounts` are in proportion to the contributions, and leave the members' own
-    /// payments in the Safe.
+    /// Reviews amounts that are in proportion to the contributions.
     ///
     /// The total only has an upper limit, which an incoming payment never lowers. So nobody can
     /// invalidate a signed payout by sending money to the Safe.
     pub(super) fn review_payout(&self, amounts: &[Wei]) -> Result<Findings, Refusal> {
+        let stake_check = self.check_payouts_open()?;
         let total: Wei = amounts.iter().sum();
+        require(total <= self.head_totals.balance_minus_held(), Refusal::AboveDue)?;
+
+        require(self.is_even() || !self.knows_history(), Refusal::SettlementNeeded)?;
+
+        // Anything above the common money may be one member's own.
+        let is_common = total.saturating_sub(self.head_totals.common()) < DUST;
+        if !self.knows_history() || !is_common {
+            return self.confirm_amounts(ProposalKind::Payout);
+        }
+
         let mut findings = Findings::new(ProposalKind::Payout);
-        findings.required_checks.extend(self.check_payouts_open()?);
-        require(
-            self.state.plan().is_payout(amounts) && total <= self.head_totals.balance_minus_held(),
-            Refusal::AboveDue,
-        )?;
+        findings.required_checks.extend(stake_check);
+        Ok(findings)
+    }
 
-        // Anything above the common money may be one member's overpayment.
-        let above_common = total.saturating_sub(self.head_totals.common());
-        if above_common >= DUST {
-            findings.warnings.push(Warning::MayShareOverpayment { wei: above_common });
-            findings.required_checks.push(RequiredCheck::Overpayment);
-        }
-        if self.head_totals.has_unknown_outflow {
-            findings.warnings.push(Warning::ByShares);
+    /// Reviews a settlement. It's only refused if this node can prove it unfair.
+    pub(super) fn review_settlement(&self, amounts: &[Wei]) -> Result<Findings, Refusal> {
+        let mut findings = self.confirm_amounts(ProposalKind::Settlement)?;
+        if !self.knows_history() {
+            return Ok(findings);
         }
 
-        // A payout that takes the money for a catch-up isn't refused, because nodes with different
-        // histories could block each other.
-        let takes_arrears = total > self.common_beyond_arrears();
-        let members = self.state.roster.wallets().into_iter().zip(&self.head_totals.members);
-        for (wallet, member) in members {
-            if takes_arrears && !member.behind.is_zero() {
-                findings.required_checks.push(RequiredCheck::Behind { wallet, wei: member.behind });
+        let losses = self.head_totals.settlement_losses(self.state.plan(), amounts);
+        for (wallet, wei) in self.state.roster.wallets().into_iter().zip(losses) {
+            // The assignable money may belong to the others. And only the members know whether
+            // earlier uneven transfers were meant to be.
+            if wei > self.head_totals.assignable() {
+                require(!self.is_even(), Refusal::AboveDue)?;
+                findings.warnings.push(Warning::Underpaid { wallet, wei });
             }
         }
         Ok(findings)
     }
 
-    /// Reviews transfers that stay within [`Self::arrears`].
-    ///
-    /// The signer always confirms them. The ledger only infers that the earlier transfers were
-    /// payouts, and if one was really a refund, a catch-up would take it back from that member.
-    pub(super) fn review_catch_up(&self) -> Result<Findings, Refusal> {
-        let mut findings = Findings::new(ProposalKind::Payout);
-        findings.required_checks.extend(self.check_payouts_open()?);
-        findings.required_checks.push(RequiredCheck::CatchUp);
+    /// Leaves it to the signer to confirm each member's amount.
+    pub(super) fn confirm_amounts(&self, kind: ProposalKind) -> Result<Findings, Refusal> {
+        self.check_payouts_open()?;
+        let mut findings = Findings::new(kind);
+        findings.required_checks.push(RequiredCheck::Amounts);
         Ok(findings)
     }
 }

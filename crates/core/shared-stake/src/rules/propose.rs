@@ -10,6 +10,7 @@ use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 use super::{RefundScope, Review, Rules};
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
+use crate::settlement::settlement_marker;
 
 /// What a member wants to propose.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -25,10 +26,14 @@ pub enum Request {
         /// The members whose amounts go to their reserves instead of their wallets.
         reserved: Vec<MemberIndex>,
     },
-    /// Divides all the money that belongs to the members jointly. Anything that is owed to members
-    /// who have received less than their share is left for a payout of its own.
+    /// Divides all the money that belongs to the members jointly.
     Payout {
         /// The members whose amounts go to their reserves instead of their wallets.
+        reserved: Vec<MemberIndex>,
+    },
+    /// Pays the amounts that the members have worked out themselves.
+    Settlement {
+        amounts: BTreeMap<MemberIndex, Wei>,
         reserved: Vec<MemberIndex>,
     },
     ForceExit {
@@ -63,11 +68,18 @@ impl Rules<'_> {
                 Action::Deposit { amount: self.due_deposit()? }
             }
             Request::Refund { scope, assignment, reserved } => {
-                self.build_refund(*scope, assignment, reserved)?
+                Action::Distribute { transfers: self.build_refund(*scope, assignment, reserved)? }
             }
-            Request::Payout { reserved } => {
-                self.check_payouts_open()?;
-                self.build_distribution(self.next_payout(), reserved, Refusal::NothingToPayOut)?
+            Request::Payout { reserved } => Action::Distribute {
+                transfers: self.build_transfers(self.next_payout()?, reserved)?,
+            },
+            Request::Settlement { amounts, reserved } => {
+                let mut by_member = vec![Wei::ZERO; roster.plan().members().len()];
+                add_amounts(&mut by_member, amounts)?;
+                let mut transfers = self.build_transfers(by_member, reserved)?;
+                require(!transfers.is_empty(), Refusal::NothingToPayOut)?;
+                transfers.push(settlement_marker(self.reading.head));
+                Action::Distribute { transfers }
             }
             Request::ForceExit { fee_wei } => Action::ForceExit { fee_wei: *fee_wei },
             Request::ReplaceWallet { position, new } => self.replacement(*position, *new)?,
@@ -91,7 +103,7 @@ impl Rules<'_> {
         scope: RefundScope,
         assignment: &BTreeMap<MemberIndex, Wei>,
         reserved: &[MemberIndex],
-    ) -> Result<Action, Refusal> {
+    ) -> Result<Vec<Transfer>, Refusal> {
         require(scope == RefundScope::Excess || !self.seems_complete, Refusal::StakeComplete)?;
 
         // Cap the amounts at the Safe's balance. Paying an exit fee can leave the Safe a little
@@ -106,8 +118,7 @@ impl Rules<'_> {
         let own_money = amounts.clone();
         let assignable = self.finalized_totals.assignable();
         let assigned: Wei = assignment.values().sum();
-        let arrears: Wei = self.arrears().iter().sum();
-        require(assigned <= assignable.saturating_add(arrears), Refusal::AboveDue)?;
+        require(assigned <= assignable, Refusal::AboveDue)?;
 
         let mut assignment = assignment.clone();
         if scope == RefundScope::All
@@ -116,15 +127,13 @@ impl Rules<'_> {
         {
             assignment.entry(own).or_insert(claimed.min(assignable.saturating_sub(assigned)));
         }
-        for (position, wei) in assignment {
-            let amount = amounts.get_mut(position.as_usize()).ok_or(Refusal::NotMember)?;
-            *amount = amount.saturating_add(wei);
-        }
+        add_amounts(&mut amounts, &assignment)?;
 
         // If the amounts happen to have the proportions of a payout, every node would record them
         // as one. In that case, return only the members' own money now, and leave the assigned
         // money for a second refund.
-        if self.looks_like_payout(&amounts) && own_money.iter().any(|wei| !wei.is_zero()) {
+        let looks_like_payout = self.seems_complete && self.state.plan().is_payout(&amounts);
+        if looks_like_payout && own_money.iter().any(|wei| !wei.is_zero()) {
             amounts = own_money;
         }
 
@@ -132,17 +141,17 @@ impl Rules<'_> {
             Some(wei) => Refusal::AssignmentNeeded { wei },
             None => Refusal::NothingToRefund,
         };
-        self.build_distribution(amounts, reserved, if_empty)
+        require(amounts.iter().any(|wei| !wei.is_zero()), if_empty)?;
+        self.build_transfers(amounts, reserved)
     }
 
     /// Sends each member their amount. It goes to their reserve if they are in `reserved`, or if
     /// their wallet is no longer an owner.
-    fn build_distribution(
+    fn build_transfers(
         &self,
         amounts: Vec<Wei>,
         reserved: &[MemberIndex],
-        if_empty: Refusal,
-    ) -> Result<Action, Refusal> {
+    ) -> Result<Vec<Transfer>, Refusal> {
         let mut addresses = self.state.roster.wallets();
         let removed = self.removed_members().into_iter().map(|(position, _)| position);
         for position in reserved.iter().copied().chain(removed) {
@@ -153,8 +162,14 @@ impl Rules<'_> {
         }
 
         let transfers = addresses.into_iter().zip(amounts).map(|(to, wei)| Transfer { to, wei });
-        let transfers = Vec::from_iter(transfers.filter(|transfer| !transfer.wei.is_zero()));
-        require(!transfers.is_empty(), if_empty)?;
-        Ok(Action::Distribute { transfers })
+        Ok(transfers.filter(|transfer| !transfer.wei.is_zero()).collect())
     }
+}
+
+fn add_amounts(by_member: &mut [Wei], added: &BTreeMap<MemberIndex, Wei>) -> Result<(), Refusal> {
+    for (position, wei) in added {
+        let amount = by_member.get_mut(position.as_usize()).ok_or(Refusal::NotMember)?;
+        *amount = amount.saturating_add(*wei);
+    }
+    Ok(())
 }

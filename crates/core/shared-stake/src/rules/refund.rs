@@ -137,7 +137,7 @@ impl Rules<'_> {
             return;
         }
 
-        if self.finalized_totals.has_unknown_outflow || self.finalized_totals.has_ambiguous_payout {
+        if self.finalized_totals.has_unexplained {
             findings.warnings.push(Warning::UnknownRefunds);
         }
         if left_unassigned >= DUST {

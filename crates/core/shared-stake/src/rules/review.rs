@@ -19,6 +19,7 @@ use super::{RefundScope, Rules, excess_over};
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
 use crate::roster::Recipient;
+use crate::settlement::split_settlement;
 use crate::stake::{Stake, ValidatorLifecycle};
 use crate::warning::{RequiredCheck, Warning};
 
@@ -29,6 +30,8 @@ pub enum ProposalKind {
     Deposit,
     Refund(RefundScope),
     Payout,
+    /// A payout whose amounts the members have entered, and which ends all earlier claims.
+    Settlement,
     ForceExit,
     ReplaceWallet,
     Release,
@@ -178,36 +181,40 @@ impl Rules<'_> {
         }
     }
 
-    /// A batch of transfers doesn't say whether it is a refund (of the members' own payments) or a
-    /// payout (of their common money). It is allowed if it passes as either.
-    fn review_transfers(&self, transfers: &[Transfer]) -> Result<Findings, Refusal> {
+    /// Unless it's a settlement, a batch doesn't say whether it is a refund (of the members' own
+    /// payments) or a payout (of their common money). It is allowed if it passes as either.
+    fn review_transfers(&self, batch: &[Transfer]) -> Result<Findings, Refusal> {
+        let (transfers, agreed_until) = split_settlement(batch);
         let amounts = self.state.roster.amounts(transfers).ok_or(Refusal::PlanMismatch)?;
         let total: Wei = amounts.iter().sum();
         require(total <= self.reading.safe.balance, Refusal::AboveDue)?;
+
+        if let Some(block) = agreed_until {
+            // A later block would give away payments that haven't arrived yet.
+            require(block <= self.reading.head, Refusal::ClientBehind)?;
+            return self.review_settlement(&amounts);
+        }
 
         let above_own_money = excess_over(&amounts, &self.refundable(RefundScope::All));
         if above_own_money.iter().all(|wei| wei.is_zero()) {
             return self.review_refund(&amounts);
         }
 
-        let is_catch_up = !self.looks_like_payout(&amounts)
-            && above_own_money.iter().zip(self.arrears()).all(|(wei, most)| *wei <= most);
-        if is_catch_up {
-            return self.review_catch_up();
+        // Once the stake is complete, proportional amounts must not pass as a refund. They would be
+        // recorded as a payout, and the refunded money would still count as the members' own.
+        if self.state.plan().is_payout(&amounts) {
+            let payout = self.review_payout(&amounts);
+            if payout.is_ok() || self.seems_complete {
+                return payout;
+            }
         }
 
-        match self.review_payout(&amounts) {
-            Ok(findings) => Ok(findings),
-            // These amounts must not pass as a refund instead. Once executed, they would be
-            // recorded as a payout, and the refunded money would still count as the members' own.
-            Err(refusal) if self.looks_like_payout(&amounts) => Err(refusal),
-            Err(_) => self.review_refund(&amounts),
+        match self.review_refund(&amounts) {
+            Err(refusal) if !self.knows_history() || !self.is_even() => {
+                self.confirm_amounts(ProposalKind::Payout).or(Err(refusal))
+            }
+            review => review,
         }
-    }
-
-    /// Whether the stake seems complete and these amounts are in proportion to the contributions.
-    pub(super) fn looks_like_payout(&self, amounts: &[Wei]) -> bool {
-        self.seems_complete && self.state.plan().is_payout(amounts)
     }
 
     /// Checks that the validator is active, as a forced exit requires. One failing beacon node must
@@ -233,6 +240,7 @@ impl Rules<'_> {
     pub(super) fn kind(&self, action: &Action) -> ProposalKind {
         match action {
             Action::Deposit { .. } => ProposalKind::Deposit,
+            Action::Distribute { .. } if action.is_settlement() => ProposalKind::Settlement,
             Action::Distribute { transfers } => match self.review_transfers(transfers) {
                 Ok(findings) => findings.kind,
                 Err(_) if self.seems_complete => ProposalKind::Payout,

@@ -57,13 +57,13 @@ impl Rules<'_> {
         if !has_left_validator || self.sees_all_outflows() {
             return Wei::ZERO;
         }
-        Wei::from_gwei(STAKE).saturating_sub(self.head_totals.income())
+        let settled = self.head_totals.members.iter().map(|member| member.settled).sum();
+        Wei::from_gwei(STAKE).saturating_sub(self.head_totals.income()).saturating_sub(settled)
     }
 
     /// Whether this node knows where all money that left the Safe has gone.
     pub(super) fn sees_all_outflows(&self) -> bool {
-        let has_modules = self.reading.safe.contract.as_ref().is_some_and(|safe| safe.has_modules);
-        !self.head_totals.has_unknown_outflow && !has_modules
+        !self.head_totals.has_unknown_outflow && !self.reading.has_modules()
     }
 }
 
@@ -81,8 +81,7 @@ impl SharedStake {
         // New rewards can cover a loss for a while, but it is only made good once the members'
         // payouts are even again. After that, forget an acknowledged loss, so that a new one
         // alerts.
-        let is_even = rules.head_totals.members.iter().all(|member| member.behind.is_zero());
-        let is_made_good = current.missing.is_zero() && is_even;
+        let is_made_good = current.missing.is_zero() && rules.is_even();
         if is_made_good && !self.shortfall.has_new_loss() {
             self.shortfall.acknowledged.missing = Wei::ZERO;
             self.shortfall.reported.missing = Wei::ZERO;

@@ -7,14 +7,14 @@
 //! ```text
 //! due     = held + share of income - paid out     for each member
 //! deficit = sum of all dues - available
-//! loss    = deficit × due / sum of all dues       plus anything taken from their reserve
+//! loss    = deficit × due / sum of all dues       plus anything taken from them earlier
 //! ```
 //!
 //! No subtraction goes below zero. For example, two equal members have an income of 4 ETH, and one
 //! is paid 3. The other is due 2 and the Safe has 1 left, so their loss is 1.
 //!
-//! The check is cumulative. So a fair payout passes even if it's split over several transactions,
-//! and a theft is detected even if it's split into many small ones.
+//! The check is cumulative since the last settlement. So a fair payout passes even if it's split
+//! over several transactions, and a theft is detected even if it's split into many small ones.
 
 use alloy_primitives::U256;
 use hearth_types::{MemberIndex, Wei};
@@ -36,7 +36,7 @@ pub(crate) struct Coverage {
 
 impl Coverage {
     /// What a member has lost: their proportional share of the Safe's deficit, plus anything that
-    /// their reserve (the second Safe that holds money for them) has paid to someone else.
+    /// was taken from their reserve (the second Safe that holds money for them) or by a settlement.
     pub(crate) fn loss(&self, plan: &Plan, member: MemberIndex) -> Wei {
         let dues = self.dues(plan);
         let Some((totals, due)) = self.members.iter().zip(&dues).nth(member.as_usize()) else {
@@ -45,7 +45,7 @@ impl Coverage {
 
         let total_due: Wei = dues.iter().sum();
         let deficit = total_due.saturating_sub(self.available);
-        pro_rata(deficit, *due, total_due).saturating_add(totals.taken_from_reserve)
+        pro_rata(deficit, *due, total_due).saturating_add(totals.taken)
     }
 
     /// The loss that remains even if everything that this node couldn't verify went in the member's
@@ -83,20 +83,14 @@ impl Coverage {
 }
 
 impl Totals {
-    /// All common money that the Safe is known to have had.
+    /// All common money that the Safe is known to have had since the last settlement.
     pub(crate) fn income(&self) -> Wei {
-        let paid_out: Wei = self.members.iter().map(|member| member.paid_out).sum();
-        let total: Wei = [self.balance, paid_out, self.sent_to_outsiders].into_iter().sum();
+        let total: Wei = [self.balance, self.paid_out(), self.sent_to_outsiders].into_iter().sum();
         total.saturating_sub(self.held()).saturating_sub(self.unassigned)
     }
 
-    /// The income without the money that may be a member's own.
-    pub(super) fn certain_income(&self) -> Wei {
-        self.income().saturating_sub(self.doubtful)
-    }
-
-    /// Finishes a replay. It saves the figures for [`Coverage`], reclassifies money as doubtful
-    /// wherever a loss makes its owner uncertain, and works out who is behind on payouts.
+    /// Finishes a replay. It saves the figures for [`Coverage`], and reclassifies money as doubtful
+    /// wherever a loss makes its owner uncertain.
     pub(super) fn finish_replay(&mut self, plan: &Plan) {
         self.coverage = Coverage {
             members: self.members.clone(),
@@ -117,32 +111,6 @@ impl Totals {
             self.reclassify_held_as_doubtful();
         }
         self.limit_assignable_to_balance();
-
-        self.record_arrears(plan);
-    }
-
-    /// After uneven payouts, records who is behind, and divides the common money among them.
-    fn record_arrears(&mut self, plan: &Plan) {
-        let behind = self.payouts_behind(plan, self.certain_income());
-        let total_behind: Wei = behind.iter().sum();
-        let available = total_behind.min(self.common());
-
-        for (member, behind) in self.members.iter_mut().zip(behind) {
-            member.behind = behind;
-            member.arrears = pro_rata(available, behind, total_behind);
-        }
-    }
-
-    /// For each member, the payout they would need to catch up with the member who is furthest
-    /// ahead, limited to their share of `income`.
-    pub(super) fn payouts_behind(&self, plan: &Plan, income: Wei) -> Vec<Wei> {
-        let paid_out = Vec::from_iter(self.members.iter().map(|member| member.paid_out));
-        let even_shares = plan.divide(plan.smallest_total_covering(&paid_out).min(income));
-        even_shares
-            .into_iter()
-            .zip(paid_out)
-            .map(|(share, paid)| without_dust(share.saturating_sub(paid)))
-            .collect()
     }
 
     /// Whether the Safe has enough held and assignable money for a refund of these amounts. The

@@ -6,16 +6,10 @@
 
 use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 
-use super::{MemberTotals, Replay, Totals, add, take};
+use super::{MemberTotals, Replay, add, take};
+use crate::amount::DUST;
 use crate::proposal::Transfer;
 use crate::stake::Phase;
-
-impl Totals {
-    /// How much of these amounts isn't covered by each member's own money.
-    fn above_held(&self, amounts: &[Wei]) -> Wei {
-        self.members.iter().zip(amounts).map(|(member, wei)| wei.saturating_sub(member.held)).sum()
-    }
-}
 
 impl Replay<'_> {
     /// Applies the transfers of one execution. If this node's member signed it, they also confirmed
@@ -25,9 +19,6 @@ impl Replay<'_> {
         transfers: &[Transfer],
         is_signed_by_own_member: bool,
     ) {
-        let income = if self.knows_income { self.totals.certain_income() } else { Wei::MAX };
-        let behind = self.totals.payouts_behind(self.roster.plan(), income);
-
         let mut amounts = vec![Wei::ZERO; self.totals.members.len()];
         let mut to_outsiders = Wei::ZERO;
         for &Transfer { to, wei } in transfers {
@@ -46,7 +37,7 @@ impl Replay<'_> {
         }
 
         self.extract_payout(&mut amounts);
-        self.apply_remainders(amounts, behind, is_signed_by_own_member);
+        self.apply_remainders(amounts, is_signed_by_own_member);
 
         // No signature confirms that money belonged to an outsider, so this counts as unsigned.
         let common = self.spend_assignable_then_common(to_outsiders, false);
@@ -54,48 +45,49 @@ impl Replay<'_> {
     }
 
     /// Records the part of each member's amount that is a payout, and subtracts it from `amounts`.
+    ///
+    /// The amounts needn't be exactly proportional, because another tool may round them differently
+    /// or add a refund to the same batch.
     fn extract_payout(&mut self, amounts: &mut [Wei]) {
-        let payout = self.payout_within(amounts);
-        let may_be_refund = self.may_be_refund(&payout);
-        self.totals.has_ambiguous_payout |= may_be_refund;
+        let plan = self.roster.plan();
+        let totals = &mut self.totals;
+        let is_own_money = totals.members.iter().zip(&*amounts).all(|(it, wei)| *wei <= it.held);
+        let may_be_refund = totals.can_refund(amounts);
+        if self.phase == Phase::Funding || is_own_money {
+            return;
+        }
 
-        for ((member, amount), share) in self.totals.members.iter_mut().zip(amounts).zip(payout) {
+        let payout = if plan.is_payout(amounts) {
+            amounts.to_vec()
+        } else if may_be_refund {
+            return;
+        } else {
+            plan.largest_payout_within(amounts)
+        };
+
+        // Contributions that the Safe hasn't deposited have the same proportions as a payout, so
+        // this may have returned them instead.
+        if may_be_refund && !totals.is_fully_deposited() {
+            totals.has_unexplained = true;
+            totals.reclassify_held_as_doubtful();
+        }
+
+        for ((member, amount), share) in totals.members.iter_mut().zip(amounts).zip(payout) {
             add(&mut member.paid_out, take(amount, share));
-
-            // If the transfer was really a refund, the member no longer has this much in the Safe.
-            // So it stops being held for them, and becomes assignable.
-            if may_be_refund {
-                let maybe_refunded = take(&mut member.held, share);
-                if self.phase == Phase::Staking {
-                    add(&mut self.totals.unassigned, maybe_refunded);
-                } else {
-                    add(&mut self.totals.doubtful, maybe_refunded);
-                }
-            }
         }
     }
 
     /// Accounts for the rest of each member's amount. It is taken from these sources, in order: the
-    /// member's own money, what they are `behind` on payouts, assignable money, and common money.
-    fn apply_remainders(
-        &mut self,
-        amounts: Vec<Wei>,
-        behind: Vec<Wei>,
-        is_signed_by_own_member: bool,
-    ) {
+    /// member's own money, assignable money, and common money.
+    fn apply_remainders(&mut self, amounts: Vec<Wei>, is_signed_by_own_member: bool) {
         // The members are moved out for the loop, because `spend_assignable_then_common` needs
         // `&mut self`.
         let mut members = std::mem::take(&mut self.totals.members);
-        for ((member, mut amount), behind) in members.iter_mut().zip(amounts).zip(behind) {
+        for (member, mut amount) in members.iter_mut().zip(amounts) {
             // The member's own money goes first. Otherwise the transfer could use up assignable
             // money that is really another member's payment from an exchange.
             let own = take(&mut member.held, amount);
             add(&mut member.refunded, take(&mut amount, own));
-
-            let arrears = take(&mut amount, behind);
-            add(&mut member.paid_out, arrears);
-            self.totals.has_ambiguous_payout |=
-                !arrears.is_zero() && !self.totals.assignable().is_zero();
 
             let common = self.spend_assignable_then_common(amount, is_signed_by_own_member);
             let assigned = amount.saturating_sub(common);
@@ -108,42 +100,6 @@ impl Replay<'_> {
         self.totals.members = members;
     }
 
-    /// How much of each member's amount counts as a payout. Empty if none of it does.
-    ///
-    /// The amounts needn't be exactly proportional, because another tool may round them differently
-    /// or add a refund to the same batch.
-    fn payout_within(&self, amounts: &[Wei]) -> Vec<Wei> {
-        let plan = self.roster.plan();
-        let above_held = self.totals.above_held(amounts);
-        if self.phase == Phase::Funding || above_held.is_zero() {
-            return Vec::new();
-        }
-        if plan.is_payout(amounts) {
-            return amounts.to_vec();
-        }
-        if above_held <= self.totals.assignable() {
-            return Vec::new();
-        }
-        plan.largest_payout_within(amounts)
-    }
-
-    /// Whether what looks like a payout could also be a refund. Contributions that the Safe hasn't
-    /// deposited have the same proportions as a payout, so returning them looks like one.
-    fn may_be_refund(&self, payout: &[Wei]) -> bool {
-        if self.totals.is_fully_deposited() || payout.iter().all(|wei| wei.is_zero()) {
-            return false;
-        }
-
-        // A node that has missed the deposits classifies all rewards as doubtful. If doubtful money
-        // counted here, that node would mistake every payout for a possible refund.
-        let from_others = if self.totals.has_unknown_outflow {
-            self.totals.unassigned
-        } else {
-            self.totals.assignable()
-        };
-        self.phase == Phase::Unclear || self.totals.above_held(payout) <= from_others
-    }
-
     /// Accounts for a transfer of money that wasn't held for its recipient, using up assignable
     /// money first. Returns how much of the transfer was certainly common money.
     fn spend_assignable_then_common(&mut self, wei: Wei, is_signed_by_own_member: bool) -> Wei {
@@ -153,14 +109,14 @@ impl Replay<'_> {
             add(&mut self.totals.possibly_misassigned, assigned);
         }
 
-        match self.phase {
-            Phase::Staking => return rest,
-            Phase::Unclear if !is_signed_by_own_member => {
-                add(&mut self.totals.possibly_misassigned, rest)
-            }
-            // Either a payment has no log, or the balance no longer covers what is held for the
-            // others.
-            Phase::Unclear | Phase::Funding => {}
+        if self.phase == Phase::Staking {
+            return rest;
+        }
+
+        // The rest is a reward, a payment without a log, or another member's money.
+        self.totals.has_unexplained |= rest >= DUST;
+        if !is_signed_by_own_member && self.may_be_complete() {
+            add(&mut self.totals.possibly_misassigned, rest);
         }
         Wei::ZERO
     }
@@ -175,7 +131,7 @@ impl Replay<'_> {
         let Some(member) = self.totals_for_reserve(reserve) else { return };
         take(&mut member.in_reserve, wei);
         if !reaches_owner {
-            add(&mut member.taken_from_reserve, wei);
+            add(&mut member.taken, wei);
         }
     }
 

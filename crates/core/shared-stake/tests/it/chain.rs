@@ -15,6 +15,8 @@ pub(crate) const ETH: u128 = Wei::ETH.get();
 pub(crate) const HOODI: u64 = 560_048;
 pub(crate) const GWEI: u128 = Wei::GWEI.get();
 pub(crate) const DEPOSIT_CONTRACT: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
+/// Another Safe tool's copy of the batch contract, which Hearth doesn't know.
+pub(crate) const OTHER_BATCH_CONTRACT: ExecutionAddress = ExecutionAddress::new([0xba; 20]);
 
 /// Account of a member. Number 0 is the wallet in the plan.
 pub(crate) fn account(member: usize, number: u8) -> ExecutionAddress {
@@ -293,10 +295,12 @@ impl Chain {
             block.safe.balance.saturating_add(call.value_wei).checked_sub(transaction.value_wei)?;
 
         let SafeTransaction { to, value_wei, data, .. } = transaction;
-        if to == MULTI_SEND {
-            let transfers = decode_batch(&data)?;
-            self.book(&mut block, &transfers);
-            transfers.into_iter().try_for_each(|transfer| self.transfer(&mut block, transfer))?;
+        if to == MULTI_SEND || to == OTHER_BATCH_CONTRACT {
+            let batch = decode_batch(&data)?;
+            let (transfers, agreed_until) = split_settlement(&batch);
+            let is_payout = agreed_until.is_none() && self.is_payout(&block, transfers);
+            self.book(&mut block, transfers, is_payout);
+            transfers.iter().try_for_each(|transfer| self.transfer(&mut block, *transfer))?;
         } else if to == DEPOSIT_CONTRACT {
             self.deposit(&mut block, value_wei.get());
         } else if let Some(at) = self.reserve(to) {
@@ -327,8 +331,7 @@ impl Chain {
 
     /// Outside a proportional payout, a transfer first makes up for payouts that its recipient has
     /// missed, and then returns their own money.
-    fn book(&self, block: &mut Block, transfers: &[Transfer]) {
-        let is_payout = self.is_payout(block, transfers);
+    fn book(&self, block: &mut Block, transfers: &[Transfer], is_payout: bool) {
         let implied_total = |(member, money): (usize, &Money)| {
             money.paid_out * 32 * GWEI / (self.part(member) / GWEI)
         };

@@ -8,7 +8,7 @@ mod encoding;
 mod funding;
 mod overpayments;
 mod search;
+mod settlements;
 mod shortfall;
 mod staking;
-mod uneven_payouts;
 mod world;

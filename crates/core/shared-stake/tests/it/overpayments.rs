@@ -158,6 +158,8 @@ fn unassigned_money_outlasts_a_payout_and_a_restore_but_includes_no_rewards() {
     world.chain.reward(ETH);
     world.chain.finalize();
     world.nodes[0].restore();
+    assert_eq!(world.node(0).rules().accounts().unknown_origin, Wei::new(FROM_EXCHANGE));
+    world.gossip();
     assert_eq!(world.review(&[0, 0, 0, FROM_EXCHANGE + 1]), Err(Refusal::AboveDue));
 
     let assignment = [(index(3), Wei::new(FROM_EXCHANGE))].into();
@@ -263,9 +265,8 @@ fn beacon_node_that_briefly_denies_a_direct_completion_makes_no_rewards_assignab
     }
     assert_eq!(world.review(&[ETH]), Err(Refusal::AboveDue));
 
-    send(&mut world, 0, 200, 4 * ETH);
     world.run(&PAYOUT);
-    assert_eq!(world.received(), [12 * ETH; 4]);
+    assert_eq!(world.received(), [11 * ETH; 4]);
 }
 
 #[test]
@@ -280,11 +281,12 @@ fn overpayment_that_another_tool_has_deposited_is_not_refunded_from_the_rewards(
 
     world.chain.reward(ETH);
     world.chain.finalize();
-    assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
+    assert_eq!(world.propose(&refund(RefundScope::Excess)), Err(Refusal::NothingToRefund));
+    assert_eq!(world.propose(&PAYOUT), Err(Refusal::SettlementNeeded));
 }
 
 #[test]
-fn node_that_cannot_rule_out_an_overpayment_says_so() {
+fn node_that_cannot_rule_out_an_overpayment_proposes_no_payout() {
     for (account_number, is_pruned) in [(0, true), (200, false)] {
         let mut world = World::with_four_members().staking();
         world.chain.reward(ETH);
@@ -293,9 +295,10 @@ fn node_that_cannot_rule_out_an_overpayment_says_so() {
         send(&mut world, 1, account_number, DUST.get());
         world.nodes[0].pruned = if is_pruned { world.chain.blocks.len() } else { 0 };
 
-        let review = world.propose(&PAYOUT).unwrap();
-        assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: DUST }]);
-        assert_eq!(review.required_checks, [RequiredCheck::Overpayment]);
+        assert_eq!(world.propose(&PAYOUT), Err(Refusal::SettlementNeeded));
+        let by_shares = world.distribution(&[(ETH + DUST.get()) / 4; 4]);
+        let review = world.node(0).rules().review(&by_shares).unwrap();
+        assert_eq!(review.required_checks, [RequiredCheck::Amounts]);
     }
 }
 
@@ -306,16 +309,11 @@ fn direct_deposit_does_not_shorten_the_safes_own() {
     world.chain.mine().deposits.push(ETH);
     world.chain.finalize();
 
-    // An earlier version proposes 30 ETH here.
     let top_up = Proposal {
         nonce: 1,
         action: Action::Deposit { amount: Wei::from_eth(30).to_gwei_floor() },
     };
-    for (signer, refusal) in [(3, Some(Refusal::WrongDepositAmount)), (2, None)] {
-        let entry = world.forge(account(signer, 0), top_up.clone());
-        world.node(0).import(&entry.to_string()).unwrap();
-        assert_eq!(world.node(0).rules().review(&top_up).err(), refusal);
-    }
+    assert_eq!(world.node(0).rules().review(&top_up), Err(Refusal::WrongDepositAmount));
 
     world.run(&Request::Deposit);
     assert!(world.node(0).state.is_fully_deposited());

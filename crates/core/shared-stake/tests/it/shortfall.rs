@@ -4,7 +4,7 @@ use hearth_shared_stake::*;
 use hearth_types::{ExecutionAddress, Wei};
 
 use crate::chain::{ETH, account, index};
-use crate::world::{EXIT, PAYOUT, World};
+use crate::world::{EXIT, World, settlement};
 
 const OUTSIDER: ExecutionAddress = ExecutionAddress::new([0x77; 20]);
 
@@ -105,7 +105,7 @@ fn overpayment_and_a_gift_survive_a_payout_in_single_transfers() {
     (0..4).for_each(|member| call(&mut world, account(member, 0), 8, &[]));
     assert_eq!(report(&mut world), [0, 0]);
     world.nodes.iter_mut().for_each(|node| node.has_blocks = true);
-    world.run(&PAYOUT);
+    world.run(&settlement(&[0, 0, 0, 8 * ETH]));
     assert_eq!(world.chain.head().safe.balance, Wei::ZERO);
     assert_eq!(world.received()[3], 8 * ETH);
 
@@ -163,31 +163,6 @@ fn earlier_unreadable_outflow_hides_no_theft() {
     world.chain.withdraw();
     distribute(&mut world, &[32 * ETH]);
     assert_eq!(report(&mut world), [2_000, 8_000 + 6_000]);
-}
-
-#[test]
-fn after_uneven_transfers_each_member_can_get_only_their_own_share_of_the_withdrawals() {
-    let mut world = exited();
-    world.nodes[0].has_blocks = true;
-    call(&mut world, account(1, 0), 8, &[]);
-
-    assert_eq!(world.review(&[0, ETH]), Err(Refusal::AboveDue));
-    assert_eq!(world.review(&[8 * ETH + 1]), Err(Refusal::AboveDue));
-    assert_eq!(world.review(&[8 * ETH, 0, 8 * ETH, 8 * ETH]), Ok(ProposalKind::Payout));
-
-    // Evening them out leaves a payment from an exchange for its sender.
-    world.chain.pay(account(3, 200), 8 * ETH);
-    distribute(&mut world, &[8 * ETH, 0, 8 * ETH, 8 * ETH]);
-    assert_eq!(world.review(&[0, 0, 0, 8 * ETH]), Ok(ProposalKind::Refund(RefundScope::Excess)));
-
-    let mut world = exited();
-    world.nodes[0].has_blocks = true;
-    distribute(&mut world, &[12 * ETH, 8 * ETH, 8 * ETH]);
-    assert_eq!(world.review(&[0, ETH / 2]), Err(Refusal::AboveDue));
-    world.chain.pay(account(1, 200), 4 * ETH);
-    distribute(&mut world, &[0, 4 * ETH]);
-    assert_eq!(world.review(&[0, 4 * ETH]), Err(Refusal::AboveDue));
-    assert_eq!(world.review(&[0, 0, 0, 4 * ETH]), Ok(ProposalKind::Payout));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use hearth_shared_stake::*;
 use hearth_types::{MemberIndex, Wei};
 
 use crate::chain::{ETH, account, index};
-use crate::world::{EXIT, PAYOUT, World};
+use crate::world::{EXIT, PAYOUT, World, settlement};
 
 fn rewarded() -> World {
     let mut world = World::new(&[16, 8, 6, 2].map(|eth| eth * 1_000_000_000), 3).staking();
@@ -40,7 +40,7 @@ fn account_has_the_same_earnings_before_and_after_a_payout() {
             (it.is_own, it.paid, it.in_validator),
             (true, Some(Wei::from_eth(8)), Some(Wei::from_eth(8)))
         );
-        (it.in_safe.get(), it.paid_out.map(Wei::get), it.earned)
+        (it.in_safe.unwrap().get(), it.paid_out.map(Wei::get), it.earned)
     };
     assert_eq!(own(&mut world), (400, Some(0), Some(400)));
     let hash = world.agree(&PAYOUT);
@@ -169,9 +169,13 @@ fn node_without_history_and_validator_pays_out_once_its_member_has_checked() {
         world.nodes[0].restore();
         world.nodes[0].pruned = world.chain.finalized + 1;
         world.nodes[0].false_stake = Some(stake);
-        assert_eq!(world.propose(&PAYOUT).unwrap().required_checks, [RequiredCheck::History]);
+        assert_eq!(world.propose(&PAYOUT), Err(Refusal::SettlementNeeded));
         assert!(world.propose(&EXIT).is_ok());
-        world.run(&PAYOUT);
+
+        let payout = world.node(1).rules().propose(&PAYOUT).unwrap().proposal;
+        let review = world.node(0).rules().review(&payout).unwrap();
+        assert_eq!(review.required_checks, [RequiredCheck::Amounts]);
+        world.run(&settlement(&[800, 400, 300, 100]));
         assert_eq!(world.received(), [800, 400, 300, 100]);
     }
 }
@@ -238,8 +242,9 @@ fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
     };
     by_text(&mut world, EXIT);
     world.chain.withdraw();
-    by_text(&mut world, PAYOUT);
-    assert_eq!(world.received(), [16 * ETH + 800, 8 * ETH + 400, 6 * ETH + 300, 2 * ETH + 100]);
+    let shares = [16 * ETH + 800, 8 * ETH + 400, 6 * ETH + 300, 2 * ETH + 100];
+    by_text(&mut world, settlement(&shares));
+    assert_eq!(world.received(), shares);
     assert_eq!(world.node(0).rules().step(), Step::Exited);
 }
 

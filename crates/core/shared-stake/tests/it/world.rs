@@ -21,6 +21,17 @@ pub(crate) fn refund(scope: RefundScope) -> Request {
     Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }
 }
 
+pub(crate) fn settlement(amounts: &[u128]) -> Request {
+    let amounts = MemberIndex::enumerate(amounts.iter().copied().map(Wei::new)).collect();
+    Request::Settlement { amounts, reserved: Vec::new() }
+}
+
+/// The last transfer of a settlement that covers the payments up to this block.
+pub(crate) fn marker(block: u64) -> Transfer {
+    let address = [b"hearthsettle".as_slice(), &block.to_be_bytes()].concat();
+    Transfer { to: ExecutionAddress::new(address.try_into().unwrap()), wei: Wei::ZERO }
+}
+
 pub(crate) fn node_id(member: usize) -> NodeId {
     NodeId([member as u8; 33])
 }

@@ -140,8 +140,8 @@ fn safe_and_doubt_of_a_payment_change_its_hash() {
             |it| *it = Some(RequiredCheck::OwnPayment),
             |it| *it = Some(RequiredCheck::Stake { wei: Wei::ZERO }),
             |it| *it = Some(RequiredCheck::Stake { wei: Wei::ETH }),
-            |it| *it = Some(RequiredCheck::History),
-            |it| *it = Some(RequiredCheck::Overpayment),
+            |it| *it = Some(RequiredCheck::Amounts),
+            |it| *it = Some(RequiredCheck::LeftOut),
         ],
     );
 }

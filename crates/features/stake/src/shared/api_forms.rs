@@ -17,6 +17,7 @@ pub(super) const fn api_kind(kind: ProposalKind) -> SharedKind {
         ProposalKind::Refund(RefundScope::All) => SharedKind::Refund,
         ProposalKind::Refund(RefundScope::Excess) => SharedKind::RefundExcess,
         ProposalKind::Payout => SharedKind::Payout,
+        ProposalKind::Settlement => SharedKind::Settlement,
         ProposalKind::ForceExit => SharedKind::ForceExit,
         ProposalKind::ReplaceWallet => SharedKind::ReplaceWallet,
         ProposalKind::Release => SharedKind::Release,

@@ -98,7 +98,7 @@ async fn remove_builder_payments(
     // Only payments from outside the members can be a builder's. Check the largest first.
     let mut payments = Vec::new();
     for log in &reading.logs {
-        if let Some(Event::Received { from, wei }) = Event::decode(log)
+        if let Some(Event::Received { from, wei, .. }) = Event::decode(log)
             && wei >= DUST
             && state.roster().position_including_former(from).is_none()
         {

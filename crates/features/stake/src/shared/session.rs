@@ -149,10 +149,14 @@ impl Session {
             {
                 Ok(review)
             }
-            // These refusals would be the same with the logs, so report them instead.
+            // These refusals say more than the missing logs do.
             (
                 Some(Refusal::EventsUnread(_)),
-                Err(rule @ (Rule::ExecutionNotFinal | Rule::NothingToPayOut)),
+                Err(
+                    rule @ (Rule::ExecutionNotFinal
+                    | Rule::NothingToPayOut
+                    | Rule::SettlementNeeded),
+                ),
             ) => Err(rule.into()),
             (Some(failure), _) => Err(failure.clone()),
             (None, review) => Ok(review?),

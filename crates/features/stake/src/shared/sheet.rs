@@ -53,6 +53,7 @@ pub(super) fn title(kind: ProposalKind, action: &Action) -> String {
         ProposalKind::Refund(RefundScope::All) => text!("shared.title.refund", amount),
         ProposalKind::Refund(RefundScope::Excess) => text!("shared.title.excess", amount),
         ProposalKind::Payout => text!("shared.title.payout", amount),
+        ProposalKind::Settlement => text!("shared.title.settlement", amount),
         ProposalKind::ForceExit => text!("shared.title.exit"),
         ProposalKind::ReplaceWallet => text!("shared.title.replace"),
         ProposalKind::Release => text!("shared.title.release", amount),
@@ -216,7 +217,13 @@ impl ConfirmationBuilder<'_> {
         } else if !review.assignment.is_empty() {
             sentences.push(text!("shared.doubt.contributions"));
         }
-        sentences.extend(review.required_checks.iter().map(|check| self.describe_check(*check)));
+        if review.required_checks.contains(&RequiredCheck::Amounts) {
+            sentences.extend(self.amounts_by_name(review));
+        }
+        sentences.extend(review.required_checks.iter().map(ToString::to_string));
+        if review.kind == ProposalKind::Settlement {
+            sentences.push(text!("shared.question.settlement"));
+        }
 
         let text = sentences.join(" ");
         if text.is_empty() {
@@ -228,14 +235,16 @@ impl ConfirmationBuilder<'_> {
         }
     }
 
-    fn describe_check(&self, check: RequiredCheck) -> String {
-        if let RequiredCheck::Behind { wallet, wei } = check
-            && let Some(position) = self.session.state().roster().position(wallet)
-        {
+    /// A sentence for each member, including those who get nothing.
+    fn amounts_by_name(&self, review: &Review) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for position in self.session.state().plan().positions() {
+            let recipient = review.recipients.iter().find(|it| it.position == position);
+            let amount = recipient.map_or(Wei::ZERO, |it| it.wei).format_eth();
             let name = self.name_and_wallet(position);
-            return text!("shared.doubt.behind", name, amount = wei.format_eth());
+            sentences.push(text!("shared.question.gets", name, amount));
         }
-        check.to_string()
+        sentences
     }
 
     /// Members choose their own names, so a question about their money shows their wallet too.
@@ -251,8 +260,7 @@ impl ConfirmationBuilder<'_> {
     pub(crate) fn execution(&self, review: &Review) -> PrepareSharedReply {
         let mut reply = self.describe_proposal(review, review.kind.sending_title());
         reply.sheet.background.push(text!("shared.background.anyAccount"));
-        let checks = review.required_checks.iter().map(|check| self.describe_check(*check));
-        reply.sheet.warnings.extend(checks);
+        reply.sheet.warnings.extend(review.required_checks.iter().map(ToString::to_string));
         if review.kind == ProposalKind::ForceExit {
             reply.sheet.duration = text!("sheet.unknownQueue");
         }
@@ -351,10 +359,13 @@ impl ConfirmationBuilder<'_> {
             (Action::Distribute { .. }, ProposalKind::Refund(RefundScope::Excess)) => {
                 text!("shared.effect.excess")
             }
+            (Action::Distribute { .. }, ProposalKind::Settlement) => {
+                text!("shared.effect.settlement")
+            }
             (Action::Distribute { transfers }, _) if roster.is_proportional(transfers) => {
                 text!("shared.effect.payout")
             }
-            (Action::Distribute { .. }, _) => text!("shared.effect.catchUp"),
+            (Action::Distribute { .. }, _) => text!("shared.effect.uneven"),
             (Action::ForceExit { fee_wei }, _) => {
                 text!("shared.effect.exit", fee = fee_wei.format_eth())
             }

@@ -110,7 +110,9 @@ fn summarize_overpayment(view: &SharedStakeView) -> Option<Summary> {
                 || view.allows(SharedKind::Deposit)
         }
         SharedStep::Staking => false,
-        SharedStep::Exited => view.allows(SharedKind::Payout),
+        SharedStep::Exited => {
+            view.allows(SharedKind::Payout) || view.allows(SharedKind::Settlement)
+        }
     };
     if has_other_step || !view.allows(SharedKind::RefundExcess) {
         return None;
@@ -155,6 +157,10 @@ fn summarize_step(
     let has_money = |member: &SharedMember| {
         member.waiting_wei > Some(Wei::new(MAX_MEMBERS as u128)) || member.reserve_wei.is_some()
     };
+
+    // The members' shares of the balance are unknown if the node can't explain the history.
+    let has_unknown_shares = view.balance_wei >= Some(DUST)
+        && view.members.iter().any(|member| member.waiting_wei.is_none());
 
     match view.step {
         SharedStep::Trial if view.allows(SharedKind::Trial) => {
@@ -219,7 +225,7 @@ fn summarize_step(
         {
             Summary::new(text!("shared.summary.returning"), text!("shared.detail.returning"))
         }
-        SharedStep::Exited if view.members.iter().any(has_money) => {
+        SharedStep::Exited if has_unknown_shares || view.members.iter().any(has_money) => {
             Summary::new(text!("shared.summary.lastPayout"), text!("shared.detail.lastPayout"))
         }
         SharedStep::Exited => summarize_end(view),

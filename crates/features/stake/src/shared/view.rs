@@ -31,7 +31,7 @@ use crate::refusal::{Refusal, require};
 /// How long the view warns about a Safe transaction that matches no proposal: a week of blocks.
 const REPORTED_BLOCKS: u64 = 50_400;
 /// The actions that get an offer.
-const KINDS: [SharedKind; 11] = [
+const KINDS: [SharedKind; 12] = [
     SharedKind::Trial,
     SharedKind::Create,
     SharedKind::Pay,
@@ -39,6 +39,7 @@ const KINDS: [SharedKind; 11] = [
     SharedKind::Refund,
     SharedKind::RefundExcess,
     SharedKind::Payout,
+    SharedKind::Settlement,
     SharedKind::ForceExit,
     SharedKind::ReplaceWallet,
     SharedKind::Release,
@@ -164,7 +165,7 @@ impl Session {
             member.paid_wei = account.paid;
             member.overpaid_wei = account.overpaid.nonzero();
             member.staked_wei = account.in_validator;
-            member.waiting_wei = Some(account.in_safe);
+            member.waiting_wei = account.in_safe;
             member.paid_out_wei = account.paid_out;
             member.earned_wei = account.earned.map(|wei| wei.to_string());
             member.reserve_wei = account.in_reserve.nonzero();
@@ -300,6 +301,7 @@ impl Session {
             SharedKind::Refund => self.check_proposal(&refund(RefundScope::All)),
             SharedKind::RefundExcess => self.check_proposal(&refund(RefundScope::Excess)),
             SharedKind::Payout => self.check_proposal(&Request::Payout { reserved: Vec::new() }),
+            SharedKind::Settlement => self.check_settlement(),
             SharedKind::ForceExit => {
                 self.check_proposal(&Request::ForceExit { fee_wei: MIN_REQUEST_WEI })
             }
@@ -315,6 +317,16 @@ impl Session {
                 each.filter(|offer| *offer != empty).reduce(Result::or).unwrap_or(empty)
             }
             SharedKind::Cancel => self.check_proposal(&Request::Cancel),
+        }
+    }
+
+    /// A settlement is offered in place of a payout that the node can't prove fair.
+    fn check_settlement(&self) -> Result<(), Refusal> {
+        match self.rules()?.propose(&Request::Payout { reserved: Vec::new() }) {
+            // The amounts aren't known yet, so a cancellation stands in for the proposal.
+            Err(Rule::SettlementNeeded) => self.check_proposal(&Request::Cancel),
+            Err(rule) => Err(rule.into()),
+            Ok(_) => Err(Refusal::Quoted(text!("shared.node.noSettlementNeeded"))),
         }
     }
 

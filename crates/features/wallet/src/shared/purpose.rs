@@ -113,6 +113,7 @@ fn is_intended(
 ) -> bool {
     let transfer_to =
         |position: MemberIndex| recipients.iter().find(|recipient| recipient.position == position);
+    let amount_for = |position| transfer_to(position).map_or(Wei::ZERO, |transfer| transfer.wei);
     let go_to_reserves = |positions: &[MemberIndex]| {
         positions
             .iter()
@@ -123,17 +124,23 @@ fn is_intended(
         (SharedIntent::Deposit, Action::Deposit { .. })
         | (SharedIntent::ForceExit, Action::ForceExit { .. })
         | (SharedIntent::Cancel, Action::Cancel) => true,
-        // A payout that isn't proportional is a catch-up, which leaves out whoever is furthest
-        // ahead.
+        (SharedIntent::Settlement { amounts, reserved }, _) => {
+            let entered_for = |position| -> Wei {
+                let entries = amounts.iter().filter(|entered| entered.position == position);
+                entries.map(|entered| entered.amount_wei).sum()
+            };
+            let mut positions = copy.roster.plan().positions();
+            action.is_settlement()
+                && go_to_reserves(reserved)
+                && positions.all(|position| amount_for(position) == entered_for(position))
+        }
+        _ if action.is_settlement() => false,
         (SharedIntent::Payout { reserved }, Action::Distribute { .. }) => {
-            let leaves_someone_out = recipients.len() < copy.roster.plan().members().len();
-            go_to_reserves(reserved) && (is_proportional_payout(copy, action) || leaves_someone_out)
+            go_to_reserves(reserved) && is_proportional_payout(copy, action)
         }
         // Each member must get at least the money that the request assigns to them. The rest of
         // their amount is their own payments, which the app can't check without the chain.
         (SharedIntent::Refund { assignment, reserved, .. }, Action::Distribute { .. }) => {
-            let amount_for =
-                |position| transfer_to(position).map_or(Wei::ZERO, |transfer| transfer.wei);
             go_to_reserves(reserved)
                 && assignment
                     .iter()

@@ -198,7 +198,7 @@ fn proposal_sheet(
     }
 }
 
-/// The sheet of a payout or a refund.
+/// The sheet of a payout, a settlement or a refund.
 fn distribution_sheet(
     copy: &PlanCopy,
     requested: &SharedAction,
@@ -215,10 +215,13 @@ fn distribution_sheet(
     let by_parts = text!("shared.app.effect.byParts", own);
     let refund = text!("shared.app.effect.refund", own);
     let (title, effect) = match requested {
-        SharedAction::Propose { proposal: SharedIntent::Payout { .. } } => (
-            proposal_title(requested, ProposalKind::Payout, &amount),
-            if is_proportional { by_parts } else { text!("shared.app.effect.catchUp", own) },
+        _ if action.is_settlement() => (
+            proposal_title(requested, ProposalKind::Settlement, &amount),
+            text!("shared.app.effect.settlement", own),
         ),
+        SharedAction::Propose { proposal: SharedIntent::Payout { .. } } => {
+            (proposal_title(requested, ProposalKind::Payout, &amount), by_parts)
+        }
         SharedAction::Sign { .. } => (
             text!("shared.app.title.approve", amount),
             if is_proportional { by_parts } else { refund },
@@ -232,7 +235,7 @@ fn distribution_sheet(
     let members = SheetParty { name: text!("shared.party.members"), address: None };
     TransactionSheet {
         amount: Some(amount),
-        warnings: if is_proportional {
+        warnings: if is_proportional || action.is_settlement() {
             Vec::new()
         } else {
             oversized_refund_warnings(copy, recipients)

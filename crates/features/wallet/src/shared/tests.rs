@@ -1,6 +1,8 @@
 //! The app with a server that may lie about everything.
 
-use hearth_api::shared_stake::{SharedConfirmations, SharedIntent, SharedMember, SharedTransfer};
+use hearth_api::shared_stake::{
+    SharedAssignment, SharedConfirmations, SharedIntent, SharedMember, SharedTransfer,
+};
 use hearth_api::sheet::TransactionSheet;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DataPart};
@@ -573,16 +575,34 @@ async fn refund_above_a_part_has_a_warning_and_a_payout_has_none() {
 }
 
 #[tokio::test]
-async fn uneven_payout_from_a_server_needs_the_members_own_check() {
-    let transfers = vec![Transfer { to: address(WALLETS[3]), wei: Wei::from_eth(8) }];
-    let catch_up = proposing(&next(Action::Distribute { transfers }));
+async fn settlement_from_a_server_has_the_entered_amounts_and_needs_the_members_own_check() {
+    let transfer = |eth| Transfer { to: address(WALLETS[3]), wei: Wei::from_eth(eth) };
+    let marker = ExecutionAddress::new(*b"hearthsettle\0\0\0\0\0\0\0\x07");
+    let marker = Transfer { to: marker, wei: Wei::ZERO };
+    let batch = |transfers| proposing(&next(Action::Distribute { transfers }));
+    let amounts =
+        vec![SharedAssignment { position: MemberIndex::new(3), amount_wei: Wei::from_eth(8) }];
+    let settle =
+        propose(SharedIntent::Settlement { amounts: amounts.clone(), reserved: Vec::new() });
+    let refund = propose(SharedIntent::Refund {
+        only_excess: true,
+        assignment: amounts,
+        reserved: Vec::new(),
+    });
+    let (settlement, plain) = (batch(vec![transfer(8), marker]), batch(vec![transfer(8)]));
+
     let mut app = App::confirmed().await;
-    let got = app.prepare(&PAYOUT, &catch_up).await.unwrap();
-    assert_eq!(got.sheet.effect, text!("shared.app.effect.catchUp", own = "0 ETH"));
+    let got = app.prepare(&settle, &settlement).await.unwrap();
+    assert_eq!(got.sheet.effect, text!("shared.app.effect.settlement", own = "0 ETH"));
     assert_eq!(got.asks, Some(SharedQuestion::Doubt { text: text!("shared.app.uneven") }));
 
+    assert!(app.prepare(&settle, &batch(vec![transfer(9), marker])).await.is_err());
+    assert!(app.prepare(&settle, &plain).await.is_err());
+    assert!(app.prepare(&refund, &settlement).await.is_err());
+    assert!(app.prepare(&PAYOUT, &plain).await.is_err());
+
     app.answers.doubt = false;
-    assert!(app.prepare(&PAYOUT, &catch_up).await.is_err());
+    assert!(app.prepare(&settle, &settlement).await.is_err());
     assert!(app.prepare(&PAYOUT, &proposing(&distribution(WALLETS, [1; 4]))).await.is_ok());
 }
 

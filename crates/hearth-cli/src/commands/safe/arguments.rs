@@ -63,8 +63,8 @@ impl Signing {
 
 #[derive(Args)]
 pub(super) struct Checked {
-    /// Confirm that you've checked something that your node can't verify: a payment, a stake or an
-    /// old wallet. Read its question first.
+    /// Confirm that you've checked something that your node can't verify: a payment, a stake,
+    /// each member's amount or an old wallet. Read its question first.
     #[arg(long)]
     pub(super) confirm_checked: bool,
 }
@@ -158,9 +158,25 @@ pub(super) enum WalletCommand {
     /// Overpayments stay in the Safe.
     ///
     /// This pays out rewards, and also the stake after an exit. It's available once the full
-    /// deposit is finalized. If some members have received less than their share, it only pays
-    /// them, and the rest needs another payout.
+    /// deposit is finalized. If your node can't prove that the shares are fair, use: hearth safe
+    /// settle
     Payout {
+        #[command(flatten)]
+        checked: Checked,
+        #[command(flatten)]
+        reserved: Reserved,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// Propose a payout with amounts that you enter, if your node can't work them out.
+    ///
+    /// Each signer confirms every member's amount. Afterward, nobody is owed anything from before,
+    /// and whatever is left in the Safe belongs to all members in proportion to their shares.
+    Settle {
+        /// What a member is owed, including any overpayment, such as Maya=8. Members that you leave
+        /// out get nothing.
+        #[arg(value_name = "MEMBER=ETH", value_parser = input::assignment, required = true)]
+        amounts: Vec<Assignment>,
         #[command(flatten)]
         checked: Checked,
         #[command(flatten)]

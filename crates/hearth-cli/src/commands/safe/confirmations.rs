@@ -77,7 +77,8 @@ fn from_options(
         }
         WalletCommand::Pay { checked, .. }
         | WalletCommand::Deposit { checked, .. }
-        | WalletCommand::Payout { checked, .. } => {
+        | WalletCommand::Payout { checked, .. }
+        | WalletCommand::Settle { checked, .. } => {
             SharedConfirmations { doubt: checked.confirm_checked, ..none }
         }
         WalletCommand::Refund { confirm_assignment, checked, .. } => SharedConfirmations {

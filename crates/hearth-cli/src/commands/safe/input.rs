@@ -16,7 +16,7 @@ use crate::output;
 const MAX_TEXT_BYTES: u64 = 64 * 1024;
 const SIGNATURE_DIGITS: usize = 130;
 
-/// The value of `--assign`: funds of unknown origin, and the member who paid them.
+/// A `MEMBER=ETH` value: an amount, and the member that it belongs to.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Assignment {
     pub(super) member: String,

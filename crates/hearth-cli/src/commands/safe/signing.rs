@@ -200,6 +200,10 @@ pub(super) fn action<'a>(
         WalletCommand::Payout { reserved, signing, .. } => {
             (propose(SharedIntent::Payout { reserved: positions(reserved)? }), signing)
         }
+        WalletCommand::Settle { amounts, reserved, signing, .. } => {
+            let amounts = amounts.iter().map(assigned).collect::<Result<_, _>>()?;
+            (propose(SharedIntent::Settlement { amounts, reserved: positions(reserved)? }), signing)
+        }
         WalletCommand::Refund { excess, assign, reserved, signing, .. } => {
             let assignment = assign.iter().map(assigned).collect::<Result<_, _>>()?;
             let reserved = positions(reserved)?;

@@ -100,6 +100,17 @@ fn refund_is_assigned_to_the_wei() {
 }
 
 #[test]
+fn settlement_has_the_amount_of_each_named_member() {
+    let command = parsed("settle Maya=8 0xA2=0.5");
+    let amounts = from_value(json!([
+        {"position": 0, "amount_wei": "8000000000000000000"},
+        {"position": 2, "amount_wei": "500000000000000000"},
+    ]));
+    let proposal = SharedIntent::Settlement { amounts: amounts.unwrap(), reserved: Vec::new() };
+    assert_eq!(signing::action(&command, &shared()).unwrap().0, SharedAction::Propose { proposal });
+}
+
+#[test]
 fn yes_gives_no_separate_confirmation() {
     let assignment = SharedQuestion::Assignment { text: String::new() };
     let wallet = SharedQuestion::Wallet { text: String::new() };
@@ -114,6 +125,8 @@ fn yes_gives_no_separate_confirmation() {
         ("pay --yes", &doubt, "", json!(null)),
         ("sign ab --yes --confirm-assignment", &doubt, "yes", json!(null)),
         ("payout", &doubt, "checked", json!({"doubt": true})),
+        ("settle Maya=8 --yes", &doubt, "", json!(null)),
+        ("settle Maya=8 --confirm-checked", &doubt, "", json!({"doubt": true})),
         ("refund --confirm-checked", &doubt, "", json!({"doubt": true})),
         ("pay --confirm-checked", &doubt, "", json!({"doubt": true})),
         ("sign ab --yes --new-wallet 0xB", &wallet, "", json!(null)),

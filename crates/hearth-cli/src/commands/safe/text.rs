@@ -31,6 +31,7 @@ const fn subcommand(kind: SharedKind) -> &'static str {
         SharedKind::Refund => "refund",
         SharedKind::RefundExcess => "refund --excess",
         SharedKind::Payout => "payout",
+        SharedKind::Settlement => "settle MEMBER=ETH...",
         SharedKind::ForceExit => "force-exit",
         SharedKind::ReplaceWallet => "replace-wallet",
         SharedKind::Release => "release",
@@ -225,6 +226,9 @@ fn next_step(shared: &SharedStakeView) -> Option<(&'static str, String)> {
             ("For members whose nodes aren't connected", "export".to_owned())
         }
         None if shared.allows(SharedKind::Payout) => ("To pay out", "payout --browser".to_owned()),
+        None if shared.allows(SharedKind::Settlement) => {
+            ("To pay out", format!("{} --browser", subcommand(SharedKind::Settlement)))
+        }
         None if shared.allows(SharedKind::Refund) => {
             ("To return all payments", "refund --browser".to_owned())
         }

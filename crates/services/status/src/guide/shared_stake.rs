@@ -62,7 +62,8 @@ impl<'a> MemberTurn<'a> {
 /// The action that this member can start in order to move the stake forward. Paying out rewards can
 /// wait, so a payout is only suggested after the exit.
 fn next_action(shared: &SharedStakeView) -> Option<SharedKind> {
-    let unpaid_wei = shared.own().and_then(|own| own.waiting_wei);
+    // If this member's share is unknown, any of the balance may be theirs.
+    let unpaid_wei = shared.own().and_then(|own| own.waiting_wei.or(shared.balance_wei));
     let has_money = unpaid_wei >= Some(REMINDER_WEI);
     let kinds: &[_] = match shared.step {
         SharedStep::Trial => &[SharedKind::Trial],
@@ -71,7 +72,9 @@ fn next_action(shared: &SharedStakeView) -> Option<SharedKind> {
         SharedStep::Pay | SharedStep::Deposit => {
             &[SharedKind::Pay, SharedKind::Deposit, SharedKind::RefundExcess, SharedKind::Trial]
         }
-        SharedStep::Exited if has_money => &[SharedKind::Payout, SharedKind::RefundExcess],
+        SharedStep::Exited if has_money => {
+            &[SharedKind::Payout, SharedKind::Settlement, SharedKind::RefundExcess]
+        }
         SharedStep::Staking | SharedStep::Exited => &[SharedKind::RefundExcess],
     };
 

@@ -1,7 +1,6 @@
 //! The honest members deposit and get their money while the liar signs nothing, rejects ETH and
 //! sends dust.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
@@ -39,14 +38,11 @@ impl Search {
             self.refund(0);
             let honest = self.honest.clone();
             if honest.into_iter().all(|member| self.take_share_with_another_tool(member)) {
-                self.pay_out_while_liar_stays_behind();
+                self.pay_out_while_liar_pays_in();
             }
         }
         for dust in [1_000, 0, 0] {
             self.refund(dust);
-            // Nodes may have booked a part of that refund as a catch-up, which leaves more to
-            // return.
-            self.refund(0);
             self.pay_out(dust);
         }
         self.share_unclaimed_money();
@@ -65,12 +61,11 @@ impl Search {
         }
     }
 
-    /// The liar pays in before each catch-up, so nodes book a part of it as a refund. The others
-    /// must still get their share of new rewards.
-    fn pay_out_while_liar_stays_behind(&mut self) {
+    /// The liar pays in before each signature, so no settlement becomes a baseline. The others must
+    /// still get their share of new rewards.
+    fn pay_out_while_liar_pays_in(&mut self) {
         self.world.chain.reward(ETH);
         self.world.chain.finalize();
-        self.pay_out(DUST.get());
         self.pay_out(DUST.get());
         for &member in &self.honest {
             let due = self.still_due(member);
@@ -103,7 +98,7 @@ impl Search {
         for (member, (money, account)) in
             MemberIndex::enumerate(head.money.iter().zip(shown.members))
         {
-            let held = if head.is_complete() { account.overpaid } else { account.in_safe };
+            let held = if head.is_complete() { account.overpaid } else { account.in_safe.unwrap() };
             let wei = Wei::new(money.claim).saturating_sub(held).min(assignable);
             assignable = assignable.saturating_sub(wei);
             assignment.insert(member, wei);
@@ -117,15 +112,16 @@ impl Search {
     }
 
     fn pay_out(&mut self, dust: u128) {
-        if self.world.chain.head().is_complete() {
-            // A node that has lost logs would include the liar's overpayment, so the best informed
-            // one proposes.
-            self.honest.sort_by_cached_key(|member| {
-                let accounts = self.world.node(*member).rules().accounts().members;
-                Reverse(accounts.iter().map(|account| account.overpaid).sum::<Wei>())
-            });
-            self.enforce_unless_empty(&Request::Payout { reserved: vec![index(self.liar)] }, dust);
+        if !self.world.chain.head().is_complete() {
+            return;
         }
+
+        let payout = Request::Payout { reserved: vec![index(self.liar)] };
+        let needs_settlement = self.honest.iter().any(|member| {
+            self.world.node(*member).rules().propose(&payout) == Err(Refusal::SettlementNeeded)
+        });
+        let request = if needs_settlement { self.fair_settlement() } else { payout };
+        self.enforce_unless_empty(&request, dust);
     }
 
     /// A payout leaves unassigned money in the Safe. If it is nobody's own, the members assign it

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use hearth_shared_stake::*;
+use hearth_types::{MemberIndex, Wei};
 use rand::RngExt as _;
 
 use super::Search;
@@ -37,8 +38,28 @@ impl Search {
                 self.propose(member, &[request]);
             }
             6 => _ = self.take_share_with_another_tool(member),
-            _ => self.propose(member, &[Request::Deposit, refund(RefundScope::Excess), PAYOUT]),
+            _ => {
+                let settlement = self.fair_settlement();
+                self.propose(
+                    member,
+                    &[Request::Deposit, refund(RefundScope::Excess), PAYOUT, settlement],
+                );
+            }
         }
+    }
+
+    /// Pays everyone what they are due, less their share of the exit fees.
+    pub(super) fn fair_settlement(&self) -> Request {
+        let chain = &self.world.chain;
+        let mut left = chain.head().safe.balance.get();
+        let amounts = (0..self.world.nodes.len()).map(|member| {
+            let fees = chain.portion(member, chain.head().exit_fees);
+            let wei = self.still_due(member).saturating_sub(fees).min(left);
+            left -= wei;
+            Wei::new(wei)
+        });
+        let amounts = MemberIndex::enumerate(Vec::from_iter(amounts)).collect();
+        Request::Settlement { amounts, reserved: vec![index(self.liar)] }
     }
 
     /// The member says truthfully what they have sent, and pays what the node then asks for.
@@ -61,7 +82,7 @@ impl Search {
         let own = self.world.chain.head().money[member].claim;
         let node = self.world.node(member);
         let accounts = node.rules().accounts();
-        let unseen = own.saturating_sub(accounts.members[member].in_safe.get());
+        let unseen = own.saturating_sub(accounts.members[member].in_safe.unwrap_or_default().get());
         let _complete = node.claim(unseen.min(accounts.unknown_origin.get()));
     }
 
@@ -133,13 +154,7 @@ impl Search {
         let (_, signatures) =
             self.signed.entry(review.hash).or_insert((review.proposal, [].into()));
         signatures.insert(signable.signer(), sign(signable.signer(), review.hash));
-        let is_catch_up =
-            review.kind == ProposalKind::Payout && review.recipients.len() < self.world.nodes.len();
-        self.kinds.insert(if is_catch_up {
-            "CatchUp".into()
-        } else {
-            format!("{:?}", review.kind)
-        });
+        self.kinds.insert(format!("{:?}", review.kind));
         Ok(true)
     }
 
@@ -169,12 +184,31 @@ impl Search {
         match check {
             _ if self.world.nodes[signer].false_stake.is_some() => false,
             RequiredCheck::Stake { .. } | RequiredCheck::OwnPayment => true,
-            RequiredCheck::History | RequiredCheck::Overpayment => self.is_fair_to_divide(review),
-            RequiredCheck::Behind { .. } | RequiredCheck::CatchUp => {
-                (0..self.world.nodes.len()).all(is_due)
+            RequiredCheck::Amounts => {
+                let Action::Distribute { transfers } = &review.proposal.action else { panic!() };
+                let are_due =
+                    chain.settled().is_complete() && (0..self.world.nodes.len()).all(is_due);
+                match split_settlement(transfers) {
+                    (transfers, Some(block)) => are_due && self.leaves_no_claim(transfers, block),
+                    _ if chain.is_by_parts(transfers) => self.is_fair_to_divide(review),
+                    _ => are_due,
+                }
             }
             RequiredCheck::LeftOut => self.honest.iter().all(is_refunded),
         }
+    }
+
+    /// Whether a settlement pays all that the members were due at this block, which is finalized.
+    fn leaves_no_claim(&self, transfers: &[Transfer], block: u64) -> bool {
+        let chain = &self.world.chain;
+        let Some(block) = chain.blocks[..=chain.finalized].get(block as usize) else {
+            return false;
+        };
+        (0..self.world.nodes.len()).all(|member| {
+            let gets = chain.head().money[member].received + chain.amount_for(member, transfers);
+            block.is_complete()
+                && chain.due(member, block) <= gets + chain.head().exit_fees + DUST.get()
+        })
     }
 
     /// Whether a payout gives nobody's own money to the others.
@@ -197,6 +231,10 @@ impl Search {
             && review.recipients.iter().all(|it| {
                 it.wei.get().abs_diff(self.still_due(it.position.as_usize())) <= DUST.get()
             });
-        is_refund || is_common || settles_everything
+        let is_even = review
+            .recipients
+            .iter()
+            .all(|it| it.wei.get() <= self.still_due(it.position.as_usize()) + DUST.get());
+        is_refund || (is_common && is_even) || settles_everything
     }
 }

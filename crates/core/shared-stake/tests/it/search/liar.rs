@@ -7,7 +7,7 @@ use rand::RngExt as _;
 
 use super::Search;
 use crate::chain::{ETH, GWEI, account, index, sign};
-use crate::world::{PAYOUT, VALIDATOR};
+use crate::world::{PAYOUT, VALIDATOR, marker};
 
 impl Search {
     pub(super) fn liar_step(&mut self) {
@@ -169,6 +169,12 @@ impl Search {
                 Action::Deposit {
                     amount: Gwei::new((self.pick(&[ETH, missing, wei]) / GWEI) as u64),
                 }
+            }
+            8 | 9 => {
+                let mut transfers = self.any_transfers(wei);
+                let head = self.world.chain.blocks.len() as u64 - 1;
+                transfers.push(marker(self.pick(&[0, head, head, u64::MAX])));
+                Action::Distribute { transfers }
             }
             _ => Action::Distribute { transfers: self.any_transfers(wei) },
         }

@@ -1,7 +1,7 @@
 //! Judges by the true amounts on the chain, without the state or the rules of a node.
 
 use hearth_shared_stake::{
-    Action, DUST, MAX_EXIT_FEE, MULTI_SEND, SafeTransaction, abi, decode_batch,
+    Action, DUST, MAX_EXIT_FEE, MULTI_SEND, SafeTransaction, abi, decode_batch, split_settlement,
 };
 
 use super::Search;
@@ -74,10 +74,11 @@ impl Search {
     fn judge_transfers(&self, data: &[u8]) {
         let chain = &self.world.chain;
         let settled = chain.settled();
-        let transfers = decode_batch(data).unwrap();
-        let is_payout = settled.is_complete() && chain.is_by_parts(&transfers);
+        let batch = decode_batch(data).unwrap();
+        let (transfers, _) = split_settlement(&batch);
+        let is_payout = settled.is_complete() && chain.is_by_parts(transfers);
         for (member, money) in settled.money.iter().enumerate() {
-            let wei = chain.amount_for(member, &transfers);
+            let wei = chain.amount_for(member, transfers);
             let due = chain.due(member, settled).saturating_sub(money.received);
             // A payout shares the dust of unknown senders. A member who has had some of that can
             // still get their own dust back.

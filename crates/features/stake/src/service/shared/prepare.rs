@@ -178,7 +178,10 @@ impl<H: Host> ActionCall<'_, H> {
 
         // The first review only serves to find wallets that reject ETH. Those members are paid
         // through their reserves, so the proposal is built once more.
-        if let Request::Refund { reserved, .. } | Request::Payout { reserved } = &mut terms {
+        if let Request::Refund { reserved, .. }
+        | Request::Payout { reserved }
+        | Request::Settlement { reserved, .. } = &mut terms
+        {
             let safe = session.state().plan().safe();
             reserved.extend(reader.find_rejecting_members(safe, &review.recipients).await?);
         }
@@ -398,6 +401,9 @@ async fn to_proposal_request(
             reserved: reserved.clone(),
         },
         SharedIntent::Payout { reserved } => Request::Payout { reserved: reserved.clone() },
+        SharedIntent::Settlement { amounts, reserved } => {
+            Request::Settlement { amounts: sum_by_member(amounts), reserved: reserved.clone() }
+        }
         SharedIntent::ForceExit => {
             let fee_wei = match reader.exit_fee().await {
                 // Add a margin for a rising fee, up to the limit, but never offer less than the

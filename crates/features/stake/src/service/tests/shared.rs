@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::faulty_client::{refusing, replying};
 use super::members::{Members, spare_wallet};
+use super::shared_payouts::equal_settlement;
 use super::*;
 use crate::refusal::Refusal;
 
@@ -120,7 +121,8 @@ async fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
 
     let (before, stake) = (all.balances(), all.chain.balance_of(safe));
     assert!(stake > 31 * ETH);
-    all.execute(PAYOUT).await;
+    assert!(!all.nodes[0].view().await.allows(SharedKind::Payout));
+    all.execute(equal_settlement(stake / 4)).await;
     assert_eq!(all.gains_since(&before), [stake / 4; 4]);
 }
 
@@ -176,7 +178,7 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_th
     all.advance(2);
     let node = &mut all.nodes[3];
     assert_eq!(node.explain(Pay).await, Err(Rule::Changed(SafeChange::Module.into()).to_string()));
-    node.explain(Propose { proposal: PAYOUT }).await.unwrap();
+    node.explain(Propose { proposal: equal_settlement(ETH / 4) }).await.unwrap();
     assert!(node.view().await.allows(SharedKind::ForceExit));
     node.service.host.execution_client = None;
     assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::Changed));
@@ -470,7 +472,7 @@ async fn clients_without_events_allow_only_the_way_out() {
         offered,
         [
             SharedKind::Trial,
-            SharedKind::Payout,
+            SharedKind::Settlement,
             SharedKind::ForceExit,
             SharedKind::ReplaceWallet,
             SharedKind::Cancel

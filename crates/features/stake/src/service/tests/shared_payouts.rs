@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use hearth_api::shared_stake::*;
 use hearth_beacon::Timeouts;
-use hearth_shared_stake::{Refusal as Rule, RequiredCheck, Warning};
+use hearth_shared_stake::Refusal as Rule;
 use hearth_sim::http::{Server, SharedChain};
-use hearth_types::Wei;
+use hearth_types::{MemberIndex, Wei};
 use serde_json::Value;
 
 use super::faulty_client::{hanging, refusing, skip_wait};
@@ -90,7 +90,7 @@ async fn hanging_deposit_queue_does_not_hold_up_a_payout() {
 }
 
 #[tokio::test]
-async fn two_payouts_in_a_row_warn_while_the_log_scan_fails_or_hangs() {
+async fn members_settle_twice_by_name_while_the_log_scan_fails_or_hangs() {
     let mut all = Members::deposited().await;
     let honest = all.server.execution_url();
     let failing =
@@ -99,30 +99,31 @@ async fn two_payouts_in_a_row_warn_while_the_log_scan_fails_or_hangs() {
     receive(&all, 4);
     for node in &mut all.nodes[..3] {
         let is_hanging = node.hang_log_scans().await;
-        let unconfirmed =
-            tokio::join!(node.explain(PAYOUT), skip_wait(&is_hanging, SCAN_WAIT)).0.unwrap();
-        assert_eq!(
-            node.prepare(unconfirmed).await,
-            Err(Rule::RequiredCheckUnconfirmed.to_string())
-        );
+        let refusal = tokio::join!(node.explain(PAYOUT), skip_wait(&is_hanging, SCAN_WAIT)).0;
+        assert_eq!(refusal, Err(Rule::SettlementNeeded.to_string()));
     }
 
-    for has_missed_a_payout in [false, true] {
+    for _ in 0..2 {
         receive(&all, 4);
-        let wei = Wei::new(all.chain.balance_of(all.cluster.plan.safe()));
-        let after_failure =
-            all.nodes[3].prepare(PrepareSharedRequest::new(Some(all.cluster.id), PAYOUT)).await;
-        let mut warnings = vec![Warning::MayShareOverpayment { wei }.to_string()];
-        if has_missed_a_payout {
-            warnings.push(Warning::ByShares.to_string());
+        let (before, share) = (all.balances(), all.chain.balance_of(all.cluster.plan.safe()) / 4);
+        let node = &all.nodes[3];
+        let view = node.view().await;
+        assert!(view.allows(SharedKind::Settlement) && !view.allows(SharedKind::Payout));
+
+        let action = SharedAction::Propose { proposal: equal_settlement(share) };
+        let reply = node.prepare(PrepareSharedRequest::new(Some(node.id), action.clone())).await;
+        let Some(SharedQuestion::Doubt { text }) = reply.unwrap().asks else {
+            panic!("no question")
+        };
+        for member in view.members {
+            let named = text.split(". ").find(|sentence| sentence.contains(&member.wallet));
+            assert!(named.unwrap().ends_with(&Wei::new(share).format_eth()), "{text}");
         }
-        for reply in [after_failure.unwrap(), pay_out(&all).await] {
-            assert_eq!(reply.sheet.warnings, warnings);
-            assert_eq!(
-                reply.asks,
-                Some(SharedQuestion::Doubt { text: RequiredCheck::Overpayment.to_string() })
-            );
-        }
+        let unconfirmed = node.prepare(node.explain(action).await.unwrap()).await;
+        assert_eq!(unconfirmed, Err(Rule::RequiredCheckUnconfirmed.to_string()));
+
+        all.execute(equal_settlement(share)).await;
+        assert_eq!(all.gains_since(&before), [share; 4]);
     }
 
     // With the logs back, each node recognizes both.
@@ -132,6 +133,14 @@ async fn two_payouts_in_a_row_warn_while_the_log_scan_fails_or_hangs() {
         assert!(view.own().unwrap().paid_out_wei >= Some(Wei::from_eth(3)));
         assert_eq!((view.obstacle, view.shortfall, view.unknown_transaction), (None, None, None));
     }
+    receive(&all, 4);
+    assert_plain_payout(&all).await;
+}
+
+pub(super) fn equal_settlement(wei_each: u128) -> SharedIntent {
+    let amount_wei = Wei::new(wei_each);
+    let entry = |position| SharedAssignment { position: MemberIndex::new(position), amount_wei };
+    SharedIntent::Settlement { amounts: (0..4).map(entry).collect(), reserved: Vec::new() }
 }
 
 /// The tests skip time, which must not end a request.
