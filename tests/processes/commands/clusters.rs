@@ -224,9 +224,13 @@ fn created_cluster_can_be_imported_exported_and_combined() {
         .genesis_validators_root()
         .unwrap();
     let validator = shown["validators"][1]["public_key"].as_str().unwrap().parse().unwrap();
-    hearth_tests::write_teku_history(&work.path("keys"), hoodi, validator, 1 << 40);
-    work.refuses(&command, "is still in the future");
+    // With its database right next to the keystores, this is a validator client's own folder.
     hearth_tests::write_teku_history(&work.path("keys"), hoodi, validator, 77);
+    work.refuses(&command, "a validator client's folder still has the keys");
+    fs::remove_dir_all(work.path("keys/slashprotection")).unwrap();
+    hearth_tests::write_teku_history(&work.path("keys/validator"), hoodi, validator, 1 << 40);
+    work.refuses(&command, "is still in the future");
+    hearth_tests::write_teku_history(&work.path("keys/validator"), hoodi, validator, 77);
     work.refuses(
         &format!("{command} --slashing-protection validator.db"),
         "slashing-protection-history export",
