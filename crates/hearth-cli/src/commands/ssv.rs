@@ -22,6 +22,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
+use hearth_cluster::removal::release_offline;
 use hearth_cluster::removal_warning;
 use hearth_ssv_node::OperatorKeyFile;
 use hearth_ssv_owner::commands::{
@@ -207,10 +208,12 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
         let HandedOver { permit, fee_recipient, advice } = handover.hand_over(split)?;
         (permit, format!(" --fee-recipient {}", checksum_address(&fee_recipient)), advice)
     } else {
-        check_own_clusters(&handover.beacon().data_folder(), validators)?;
+        let data_dir = handover.beacon().data_folder();
+        check_own_clusters(&data_dir, validators)?;
         if chain.is_given() {
             chain.check_terms(&registration, validators)?;
         }
+        release_offline(&data_dir, validators, keys_dir, std::env::home_dir().as_deref())?;
         output::stderr_line(removal_warning(keys_dir, validators));
         (SplitPermit::NeverRan, String::new(), None)
     };

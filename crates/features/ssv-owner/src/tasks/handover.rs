@@ -205,7 +205,8 @@ impl Worker {
         let advice = joined([silence.protection(), history.advice()]);
 
         // This comes last, because the keys can't be put back afterward.
-        let permit = SplitPermit::Stopped(old_clients.release(&keys.validators)?, silence);
+        let removed = old_clients.release(&keys.validators, &beacon_nodes)?;
+        let permit = SplitPermit::Stopped(removed, silence);
         let splitter = lock(&keys.splitter).take().ok_or(Refusal::KeystoresClosed)?;
         slot.close();
         let mut progress = self.progress(SsvStep::Encryption);
@@ -305,6 +306,7 @@ mod tests {
         assert!(node.split().is_some(), "the client may import the key again when it starts");
 
         client.stop();
+        old_clients.with_removal(&validators, Removal::confirm_stopped).unwrap();
         assert!(node.split().is_some(), "silence proves nothing while the client is stopped");
         client.start_again();
         assert_eq!(node.split(), None);
@@ -328,6 +330,33 @@ mod tests {
         assert!(node.split().unwrap().contains("signed recently"));
         let reply = node.tasks.show();
         assert!(reply.failed.unwrap().retry_ms.is_some() && reply.opened.is_some());
+    }
+
+    // Shows: ssv-handover
+    #[test]
+    fn folder_that_lost_the_key_long_ago_only_counts_while_nothing_signs() {
+        let node = Node::with_open_keystore(|_| {}, Rewards::Missed);
+        let (validators, keys) = ([node.validator], node.home.path().join("keys"));
+        let old_clients = &node.tasks.resources.old_clients;
+        std::fs::write(keys.join("slashing_protection.sqlite"), "").unwrap();
+        old_clients.open(&validators, Some(&keys)).unwrap();
+        std::fs::remove_file(keys.join("keystore-0.json")).unwrap();
+
+        let mut removals = node.tasks.resources.home.join("old-clients").read_dir().unwrap();
+        let path = removals.next().unwrap().unwrap().path().join("old-client.json");
+        let mut record: serde_json::Value =
+            serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        record.as_object_mut().unwrap().remove("seen_at").unwrap();
+        std::fs::write(&path, record.to_string()).unwrap();
+        old_clients.open(&validators, None).unwrap();
+
+        let release = |rewards| {
+            let beacon_nodes = [serve_active(&validators, rewards)];
+            old_clients.release(&validators, &beacon_nodes).map(drop).map_err(|it| it.remedy)
+        };
+        assert_eq!(release(Rewards::Missed), Ok(()));
+        assert!(release(Rewards::Attested).unwrap_err().contains("has signed since"));
+        assert!(release(Rewards::Missed).is_err(), "the folder is forgotten");
     }
 
     // Shows: ssv-unknown-refuses

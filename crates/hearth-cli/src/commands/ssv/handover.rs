@@ -134,7 +134,8 @@ impl HandoverArguments {
 
         let home = std::env::home_dir();
         let keys_dir = &std::path::absolute(keys_dir)?;
-        let removal = Removal::open(handover.home, validators, keys_dir, home.as_deref())?;
+        let mut removal = Removal::open(handover.home, validators, keys_dir, home.as_deref())?;
+        removal.review(handover.beacon_nodes);
         let mut steps = LocalSteps { removal, splitter, handover, validators, keys_dir };
         let client = if self.ran_in_ssv_network {
             steps.state_gone()?;
@@ -172,7 +173,7 @@ impl HandoverArguments {
 
         // This comes last, because the keys can't be put back afterward.
         let advice = joined([silence.protection(), history.advice()]);
-        let permit = SplitPermit::Stopped(steps.removal.release()?, silence);
+        let permit = SplitPermit::Stopped(steps.removal.release(handover.beacon_nodes)?, silence);
         Ok(HandedOver { permit, fee_recipient, advice })
     }
 }
@@ -263,6 +264,10 @@ impl OldClientSteps for LocalSteps<'_> {
 
     fn delete(&mut self) -> anyhow::Result<()> {
         Ok(self.removal.delete(self.handover.look_for_blocks(self.validators)??)?)
+    }
+
+    fn confirm_stopped(&mut self) -> anyhow::Result<()> {
+        Ok(self.removal.confirm_stopped()?)
     }
 
     fn state_gone(&mut self) -> anyhow::Result<()> {
