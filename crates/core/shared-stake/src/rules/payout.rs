@@ -97,11 +97,13 @@ impl Rules<'_> {
             return Ok(findings);
         }
 
-        let losses = self.head_totals.settlement_losses(self.state.plan(), amounts);
-        for (wallet, wei) in self.state.roster.wallets().into_iter().zip(losses) {
-            // The assignable money may belong to the others. And only the members know whether
-            // earlier uneven transfers were meant to be.
-            if wei > self.head_totals.assignable() {
+        let plan = self.state.plan();
+        let losses = self.head_totals.settlement_losses(plan, amounts).into_iter();
+        let losses = losses.zip(plan.divide(self.head_totals.assignable()));
+        for (wallet, (wei, in_doubt)) in self.state.roster.wallets().into_iter().zip(losses) {
+            // A member's share of the assignable money may belong to the others. And only the
+            // members know whether earlier uneven transfers were meant to be.
+            if wei.saturating_sub(in_doubt) >= DUST {
                 require(!self.is_even(), Refusal::AboveDue)?;
                 findings.warnings.push(Warning::Underpaid { wallet, wei });
             }

@@ -136,6 +136,16 @@ fn node_that_knows_the_history_refuses_an_unfair_settlement() {
 }
 
 #[test]
+fn doubtful_money_does_not_excuse_giving_away_a_proven_overpayment() {
+    let mut world = rewarded(4 * ETH);
+    world.chain.pay(account(0, 200), 8 * ETH);
+    world.chain.pay(account(1, 0), 5 * ETH);
+    world.chain.finalize();
+    assert_eq!(world.propose(&settlement(&[9 * ETH, ETH, ETH, ETH])), Err(Refusal::AboveDue));
+    world.run(&settlement(&[9 * ETH, 6 * ETH, ETH, ETH]));
+}
+
+#[test]
 fn settlement_gives_away_no_payment_that_arrives_after_it_was_proposed() {
     let mut world = after_unknown_batch();
     let future = marker(world.chain.blocks.len() as u64);
