@@ -310,7 +310,11 @@ async fn remove_and_split(life: &mut Life, solo: Solo) -> u64 {
     let stop = delete_key(life).await;
 
     life.chain.stop("solo");
-    old_client_reaches(life, RemovalStep::StartClient).await;
+    life.expect("the client is seen to be down", life.chain.slot() + SLOTS, async |life| {
+        let reply = old_client(life, OldClientAction::ClientStopped).await;
+        (reply.as_ref().is_ok_and(|reply| reply.client.step == RemovalStep::StartClient), reply)
+    })
+    .await;
     solo.start(&mut life.chain);
     old_client_reaches(life, RemovalStep::Removed).await;
 

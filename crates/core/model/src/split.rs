@@ -76,6 +76,8 @@ pub enum OldClientAction {
     CheckBlocks,
     /// Deletes the keys through the Keymanager API, unless there's such a block.
     Delete,
+    /// Says that the owner has stopped the old client. Refused if that client still responds.
+    ClientStopped,
     /// States that the old client no longer exists.
     StateGone,
     /// Looks for the keys in the old client and its folders.

@@ -87,7 +87,8 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         MoveIn(_)
         | FindKeystores(_)
         | OpenKeystores(_)
-        | RemainingKeys(_)
+        | SsvOpenKeystores(_)
+        | OldClient(_)
         | SsvOperator(SsvOperatorRequest::Import { .. }) => no_keys(),
         // A practice run's files can be told from real ones by their network, but a demo's can't.
         CheckDeposit(check) if check.keyshares.is_some() && is_demo => no_keys(),
@@ -98,7 +99,7 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         // SSV tasks are only allowed on the practice network, and without other operators' servers.
         SsvStart(start) if is_demo || start.network != Network::practice().name => no_network(),
         SsvStart(start) => match &start.task {
-            SsvTask::Split { .. } => no_keys(),
+            SsvTask::PlanSplit { .. } | SsvTask::Split { .. } => no_keys(),
             SsvTask::Create { ceremony, .. } => {
                 let names_server = ceremony.servers.iter().any(|server| !server.address.is_empty());
                 if names_server { no_network() } else { None }
@@ -229,7 +230,7 @@ mod tests {
                 "doesn't send messages",
             ),
             ("find_keystores", json!({}), "real keys"),
-            ("remaining_keys", json!({"folder": "/a", "validators": []}), "real keys"),
+            ("old_client", json!({"action": "find", "validators": []}), "real keys"),
             ("move_in", json!({"path": "/charon", "confirmed": true}), "real keys"),
             (
                 "bring_back",
@@ -273,7 +274,7 @@ mod tests {
         for ((command, fields), is_allowed) in [
             (task("practice", json!({"kind": "load_directory"})), true),
             (task("mainnet", json!({"kind": "load_directory"})), false),
-            (task("practice", json!({"kind": "split", "registration": {}, "keys": {}})), false),
+            (task("practice", json!({"kind": "split", "file": "/a"})), false),
             (task("practice", create("")), true),
             (task("practice", create("dkg.example")), false),
             (("committee", json!({"action": "join", "link": "", "seat": {}})), true),

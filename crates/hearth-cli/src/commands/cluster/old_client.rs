@@ -99,6 +99,10 @@ impl OldClientSteps for NodeSteps {
         }
     }
 
+    fn confirm_stopped(&mut self) -> anyhow::Result<()> {
+        self.request(OldClientAction::ClientStopped).map(drop)
+    }
+
     fn state_gone(&mut self) -> anyhow::Result<()> {
         self.request(OldClientAction::StateGone).map(drop)
     }

@@ -41,8 +41,12 @@ impl OldClients {
 
     /// Looks for the keys once more, and records that their shares may leave this computer. They
     /// can never be put back after that. Blocks.
-    pub fn release(&self, validators: &[ValidatorPubkey]) -> Result<KeysRemoved, UiError> {
-        self.with_removal(validators, Removal::release)
+    pub fn release(
+        &self,
+        validators: &[ValidatorPubkey],
+        beacon_nodes: &[String],
+    ) -> Result<KeysRemoved, UiError> {
+        self.with_removal(validators, |removal| removal.release(beacon_nodes))
     }
 
     /// Begins a new attempt with keystores that have just been opened, so an earlier statement that

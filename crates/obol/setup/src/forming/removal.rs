@@ -42,6 +42,13 @@ impl FormingHandle {
         let validators = validators.as_slice();
         let old_clients = &self.old_clients;
 
+        let beacon_nodes = self.settings.in_effect().beacon_nodes;
+        let review = move |removal: &mut Removal| {
+            removal.review(&beacon_nodes);
+            Ok(())
+        };
+        old_clients.run(validators, review).await?;
+
         match action {
             OldClientAction::Find => {
                 let home = std::env::home_dir();
@@ -89,6 +96,13 @@ impl FormingHandle {
                     }
                     Moment::BlockAhead(reason) => return self.postponed(validators, reason).await,
                 }
+            }
+            OldClientAction::ClientStopped => {
+                let confirm = |removal: &mut Removal| {
+                    removal.confirm_stopped()?;
+                    removal.check()
+                };
+                old_clients.run(validators, confirm).await?;
             }
             OldClientAction::StateGone => {
                 let state = |removal: &mut Removal| {

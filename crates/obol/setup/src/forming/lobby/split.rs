@@ -48,7 +48,9 @@ impl Lobby {
         if !split.keys.is_empty() && !resumes {
             let validators = self.announced_plan().split;
             let old_clients = resources.old_clients.clone();
-            let _removed = run_blocking(move || old_clients.release(&validators)).await?;
+            let beacon_nodes = resources.settings.in_effect().beacon_nodes;
+            let release = move || old_clients.release(&validators, &beacon_nodes);
+            let _removed = run_blocking(release).await?;
         }
         Ok(Some(split))
     }
