@@ -6,6 +6,7 @@
 //!
 //! ```text
 //! error.rs          errors that users see
+//! check.rs          the three results of a safety check
 //! text.rs           untrusted text, sanitized for display
 //! settings.rs       settings that the app can change
 //! display.rs        names of validators, and links to an explorer
@@ -19,6 +20,7 @@
 //! beacons.rs        beacon nodes, and the search for others
 //! disclosure.rs     facts about a node that the other operators see
 //! split.rs          keystores of existing validators whose keys will be split
+//! old_client.rs     taking those keys out of the validator client that has run them
 //! charter.rs        targets that the operators set themselves, and the monthly report
 //! keys.rs           key shares and their backup
 //! secret.rs         passwords that the owner types
@@ -30,6 +32,7 @@
 
 pub mod beacons;
 pub mod charter;
+pub mod check;
 pub mod cluster;
 pub mod deposit;
 pub mod disclosure;
@@ -40,6 +43,7 @@ pub mod keys;
 pub mod lido;
 pub mod mode;
 pub mod money;
+pub mod old_client;
 pub mod secret;
 pub mod settings;
 pub mod slashing;

@@ -19,6 +19,7 @@ mod old_client;
 mod operators;
 mod plan;
 pub(super) mod relay;
+pub(super) mod removal_dialog;
 mod reopen;
 mod report;
 mod resume;

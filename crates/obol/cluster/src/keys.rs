@@ -32,9 +32,9 @@ pub use chosen::{ListedKeys, list_keys, read_chosen_keys};
 use distinct::{Opened, by_stated_key, distinct_keys};
 use found::{Found, KeyFile};
 use passwords::Passwords;
-pub(crate) use places::COMBINED_HISTORY;
+pub(crate) use places::{COMBINED_HISTORY, ClientApi, client_apis, is_client_folder, token_files};
 pub use places::{history_near, keystore_places};
-pub use remaining::remaining_keys;
+pub(crate) use remaining::{ClientFolders, RemainingKeys};
 
 /// Size limit of a file. Keystores are much smaller.
 const MAX_KEY_FILE_BYTES: u64 = 1 << 20;
@@ -309,7 +309,7 @@ pub fn removal_warning(folder: &Path, validators: &[ValidatorPubkey]) -> String 
     lines.join("\n")
 }
 
-fn validator_of(key: &SecretKey) -> ValidatorPubkey {
+pub(crate) fn validator_of(key: &SecretKey) -> ValidatorPubkey {
     ValidatorPubkey::new(key.public_key().to_bytes())
 }
 

@@ -7,8 +7,10 @@
 //! - [`requests`] processes the execution layer requests that withdrawal addresses send.
 //! - [`http::practice`] adds the wallets and the Safe that a practice run needs.
 //! - [`test_faults`] tells a test about panics and slashable pairs in any of its processes.
+//! - [`validator_client`] is a mock of the validator client that a key is migrated from.
 
 pub mod chain;
 pub mod http;
 pub mod requests;
 pub mod test_faults;
+pub mod validator_client;

@@ -492,7 +492,7 @@ fn keep_alive(client: ClientBuilder) -> ClientBuilder {
 
 /// TLS with `ring` and the trust roots of the operating system. Without `https` no roots are
 /// needed, so a machine without certificates can still reach a local node.
-fn tls(https: bool) -> Result<ClientConfig, Box<dyn std::error::Error>> {
+pub(crate) fn tls(https: bool) -> Result<ClientConfig, Box<dyn std::error::Error>> {
     let mut config = if https {
         system_tls()?
     } else {

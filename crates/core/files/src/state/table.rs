@@ -132,6 +132,10 @@ table! {
     /// Counter of the newest catalogue of clients.
     CLIENTS_CATALOGUE: "clients-catalogue.json", Plain;
 
+    // In a folder below `old-clients` in the data folder.
+    /// The progress of taking a set of keys out of their old validator client.
+    OLD_CLIENT: "old-client.json", Plain;
+
     // In the folder of the installation.
     /// Name of the entry in the keychain of the system.
     KEYCHAIN: "keychain.json", Needed;

@@ -138,7 +138,7 @@ impl File {
         Ok(KeyFile { file: self.clone(), content, stated: stated_validator(&json), is_disabled })
     }
 
-    fn stated_key(&self) -> Option<ValidatorPubkey> {
+    pub(super) fn stated_key(&self) -> Option<ValidatorPubkey> {
         stated_validator(&read_json(&self.path, MAX_KEY_FILE_BYTES).ok()?)
     }
 
