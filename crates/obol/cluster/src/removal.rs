@@ -9,12 +9,15 @@
 //!
 //! Invariants: a key that's seen in a running client or in a client's folder outweighs all three.
 //! Nothing is deleted before a [`KeyCopy`] has been reopened. No key is put back once a
-//! [`KeysRemoved`] has been issued for it.
+//! [`KeysRemoved`] has been issued for it. The first two ways no longer count once the chain shows
+//! that a validator has signed since.
 
+mod chain;
 mod copy;
 mod error;
 mod find;
 mod moment;
+mod offline;
 mod record;
 #[cfg(test)]
 mod tests;
@@ -24,23 +27,29 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use hearth_beacon::{KeyOutcome, KeyStatus, Keymanager, KeymanagerError, block_on};
+use hearth_home::clock;
 use hearth_model::old_client::{OldClientAccess, OldClientView, RemovalStep};
 use hearth_model::secret::Secret;
 use hearth_slashing::Interchange;
 use hearth_text::capitalized;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, HOUR_MS, MINUTE_MS, UnixMillis, ValidatorPubkey};
 
 pub use self::copy::KeyCopy;
 pub use self::error::RemovalError;
 pub use self::find::{find_clients, how_to_enable};
 pub use self::moment::{NoBlockAhead, no_block_ahead};
+pub use self::offline::release_offline;
 use self::record::{KnownClient, ProposerSettings, Record, Stage, Store};
 use self::verdict::{Evidence, Sighting};
 use crate::keys::{ClientFolders, is_client_folder, list_keys};
 
 /// Size limit of a token file.
 const MAX_TOKEN_BYTES: u64 = 16 << 10;
+/// How long it takes at least until the chain can show that another client signs.
+const CHAIN_DELAY_MS: u64 = 15 * MINUTE_MS;
+/// How long an owner may take to remove the keys by hand, after Hearth has last seen their files.
+const BY_HAND_MS: u64 = HOUR_MS;
 
 /// Proof that the old client can't sign for these validators any more. Only [`Removal::release`]
 /// creates it.
@@ -80,6 +89,7 @@ pub struct Removal {
     has_copy: bool,
     has_current_settings: bool,
     is_stated_gone: bool,
+    reviewed_at: UnixMillis,
     /// The result of the last check.
     step: RemovalStep,
     obstacle: Option<String>,
@@ -100,32 +110,43 @@ impl Removal {
         validators.sort();
         validators.dedup();
         let store = Store::new(data_dir, &validators);
+        let record = store.read_or_inherit(&validators)?;
         let mut removal = Self {
             validators,
             opened: std::path::absolute(opened).unwrap_or_default(),
             home: home.map(Path::to_owned),
-            record: store.read()?,
+            record,
             store,
             typed_token: None,
             has_copy: false,
             has_current_settings: false,
             is_stated_gone: false,
+            reviewed_at: UnixMillis::default(),
             step: RemovalStep::InClient,
             obstacle: None,
         };
-
-        // A client's folder that never had the keys proves nothing, because that client may load
-        // them from elsewhere.
-        let opened = removal.opened.clone();
-        let has_keys = || {
-            list_keys(&opened).is_ok_and(|listed| {
-                removal.validators.iter().all(|it| listed.validators.contains(it))
-            })
-        };
-        if is_client_folder(&opened) && has_keys() {
-            removal.update(|record| record.own_folders.extend([opened]))?;
-        }
+        removal.note_own_folder()?;
         Ok(removal)
+    }
+
+    /// Forgets the old client if the chain shows that another one runs the validators by now, so
+    /// that the owner is asked for that one. Call it before any step. It rarely asks the beacon
+    /// nodes, and leaves it to [`Self::release`] to insist on their answer.
+    pub fn review(&mut self, beacon_nodes: &[String]) {
+        let now = clock::now();
+        if now.millis_since(self.reviewed_at) < CHAIN_DELAY_MS {
+            return;
+        }
+        self.reviewed_at = now;
+
+        // A released validator is expected to sign, which mustn't keep the others from going back.
+        let returnable = self.returnable().ok().filter(|validators| !validators.is_empty());
+        let validators = returnable.unwrap_or_else(|| self.validators.clone());
+        if let Err(error) =
+            self.require_no_signer(|since| chain::attester_since(beacon_nodes, &validators, since))
+        {
+            tracing::info!(%error, "cannot rely on an earlier removal of keys");
+        }
     }
 
     /// Connects to the Keymanager API that the owner has confirmed, and saves the validators'
@@ -146,7 +167,13 @@ impl Removal {
         let missing = self.validators.iter().find(|validator| !listed.contains(validator));
         let client = match (known, missing) {
             (Some(known), _) => KnownClient { token_file, ..known },
-            (None, Some(validator)) => return Err(RemovalError::NotListed(*validator)),
+            (None, Some(&validator)) => {
+                let emptied = self.record.client.as_ref().filter(|it| it.stage > Stage::Listed);
+                return Err(match emptied {
+                    Some(known) => RemovalError::OtherAddress(known.address.clone()),
+                    None => RemovalError::NotListed(validator),
+                });
+            }
             (None, None) => {
                 KnownClient { address, token_file, settings: BTreeMap::new(), stage: Stage::Listed }
             }
@@ -209,11 +236,12 @@ impl Removal {
 
         // If an earlier response was lost, the client no longer lists the key, and may only say
         // that it doesn't have it. That's enough, because it did list the key when Hearth connected.
-        let refused = self.first_refusal(&deletion.outcomes, |validator, status| match status {
+        let is_gone = |validator: &ValidatorPubkey, status| match status {
             KeyStatus::Deleted => true,
             KeyStatus::NotActive | KeyStatus::NotFound => !listed.contains(validator),
             _ => false,
-        });
+        };
+        let refused = first_refusal(&self.validators, &deletion.outcomes, is_gone);
         if let Some((validator, reason)) = refused {
             return Err(RemovalError::NotDeleted { validator, reason });
         }
@@ -221,13 +249,24 @@ impl Removal {
         self.set_stage(Stage::Deleted)
     }
 
+    /// Records that the owner has stopped the client, if it's down right now. Neither is enough
+    /// alone, because a broken connection looks the same, and the owner may stop the wrong program.
+    pub fn confirm_stopped(&mut self) -> Result<(), RemovalError> {
+        if self.stage() != Some(Stage::Deleted) {
+            return Ok(());
+        }
+        match self.sight_client() {
+            Sighting::Down(_) => self.set_stage(Stage::Stopped),
+            _ => Err(RemovalError::StillRunning),
+        }
+    }
+
     /// Records the owner's statement that the old client no longer exists.
     pub fn state_client_is_gone(&mut self) {
         self.is_stated_gone = true;
     }
 
-    /// Looks at the client and the folders. Call it repeatedly, because this is how Hearth notices
-    /// that the client has stopped.
+    /// Looks at the client and the folders, and updates the step.
     pub fn check(&mut self) -> Result<OldClientView, RemovalError> {
         self.look()?;
         Ok(self.view())
@@ -248,17 +287,21 @@ impl Removal {
             has_copy: self.has_copy,
             history: self.history().as_ref().map(shown),
             is_stated_gone: self.is_stated_gone,
-            can_put_back: self.stage() > Some(Stage::Listed) && self.released().is_none(),
+            can_put_back: self.stage() > Some(Stage::Listed)
+                && !self.returnable().is_ok_and(|validators| validators.is_empty()),
         }
     }
 
     /// Imports the keys from their copy into the old client again, with their history and settings.
+    /// It leaves out those whose key shares may have left this computer.
     pub fn put_back(&mut self, copy: &Path, password: &Secret) -> Result<(), RemovalError> {
-        if let Some(validator) = self.released() {
-            return Err(RemovalError::SharesLeft(validator));
+        let validators = self.returnable()?;
+        if validators.is_empty() {
+            return Err(RemovalError::SharesLeft);
         }
-        let settings = self.known_client()?.settings.clone();
-        let keystores = self.validators.iter().map(|it| copy::read_keystore(copy, *it));
+        let mut settings = self.known_client()?.settings.clone();
+        settings.retain(|validator, _| validators.contains(validator));
+        let keystores = validators.iter().map(|it| copy::read_keystore(copy, *it));
         let keystores = keystores.collect::<Result<Vec<_>, _>>()?;
         // The history goes back unchanged. Without its signing roots, a client could take its own
         // attestations for double votes.
@@ -268,7 +311,7 @@ impl Removal {
         (self.step, self.is_stated_gone) = (RemovalStep::InClient, false);
         let outcomes =
             self.ask(async |client| client.import(&keystores, password, history.as_deref()).await)?;
-        let refused = self.first_refusal(&outcomes, |_, status| {
+        let refused = first_refusal(&validators, &outcomes, |_, status| {
             matches!(status, KeyStatus::Imported | KeyStatus::Duplicate)
         });
         if let Some((validator, reason)) = refused {
@@ -281,24 +324,84 @@ impl Removal {
 
     /// Checks once more that the keys are gone, and records for good that key shares may leave this
     /// computer. Call it as late as possible, because the keys can't be put back afterward.
-    pub fn release(&mut self) -> Result<KeysRemoved, RemovalError> {
+    pub fn release(&mut self, beacon_nodes: &[String]) -> Result<KeysRemoved, RemovalError> {
         if let Some(obstacle) = self.look()? {
             return Err(obstacle);
         }
+        let validators = self.validators.clone();
+        self.require_no_signer(|since| chain::attester_since(beacon_nodes, &validators, since))?;
+
         self.store.mark_released(&self.validators)?;
-        Ok(KeysRemoved { validators: self.validators.clone(), history: self.history() })
+        Ok(KeysRemoved { validators, history: self.history() })
+    }
+
+    /// Fails if the chain has an attestation from after the keys left the old client, and forgets
+    /// that client and its folders. The histories stay.
+    fn require_no_signer(
+        &mut self,
+        attester_since: impl FnOnce(UnixMillis) -> Result<Option<ValidatorPubkey>, RemovalError>,
+    ) -> Result<(), RemovalError> {
+        let Record { client, own_folders, seen_at, .. } = &self.record;
+        let left_at = match client {
+            Some(client) if client.stage >= Stage::Deleted => *seen_at,
+            None if !own_folders.is_empty() => seen_at.saturating_add(BY_HAND_MS),
+            _ => return Ok(()),
+        };
+        let now = clock::now();
+        if now.millis_since(left_at) < CHAIN_DELAY_MS {
+            return Ok(());
+        }
+        let Some(validator) = attester_since(left_at)? else { return Ok(()) };
+
+        self.update(|record| {
+            *record = Record { copy: record.copy.take(), seen_at: now, ..Record::default() };
+        })?;
+        self.is_stated_gone = false;
+        self.note_own_folder()?;
+        self.look()?;
+        Err(RemovalError::OtherSigner(validator))
+    }
+
+    /// Remembers the opened folder if it's a client's, and has the keys. One that never had them
+    /// proves nothing, because that client may load them from elsewhere.
+    fn note_own_folder(&mut self) -> Result<(), RemovalError> {
+        let opened = self.opened.clone();
+        let has_keys = || {
+            list_keys(&opened)
+                .is_ok_and(|listed| self.validators.iter().all(|it| listed.validators.contains(it)))
+        };
+        if is_client_folder(&opened) && has_keys() {
+            self.update(|record| record.own_folders.extend([opened]))?;
+            self.note_files_seen()?;
+        }
+        Ok(())
+    }
+
+    /// Files may be another client's, so they say nothing about one whose API Hearth knows.
+    fn note_files_seen(&mut self) -> Result<(), RemovalError> {
+        if self.record.client.is_none() { self.note_keys_seen() } else { Ok(()) }
+    }
+
+    /// Writes at most once a minute, because the app checks every second.
+    fn note_keys_seen(&mut self) -> Result<(), RemovalError> {
+        let now = clock::now();
+        if now.get().abs_diff(self.record.seen_at.get()) < MINUTE_MS {
+            return Ok(());
+        }
+        self.update(|record| record.seen_at = now)
     }
 
     /// Gathers the evidence, and returns why the keys don't count as removed.
     fn look(&mut self) -> Result<Option<RemovalError>, RemovalError> {
         let sighting = self.record.client.is_some().then(|| self.sight_client());
-        if matches!(sighting, Some(Sighting::Down(_))) && self.stage() == Some(Stage::Deleted) {
-            self.set_stage(Stage::Stopped)?;
+        let folders = self.client_folders().search(&self.validators);
+        if !folders.files.is_empty() {
+            self.note_files_seen()?;
         }
 
         let obstacle = Evidence {
             client: self.stage().zip(sighting),
-            folders: self.client_folders().search(&self.validators),
+            folders,
             is_stated_gone: self.is_stated_gone,
         }
         .obstacle(|| how_to_enable(&self.opened));
@@ -330,8 +433,9 @@ impl Removal {
     fn list(&mut self) -> Result<Vec<ValidatorPubkey>, RemovalError> {
         let all = self.ask(async |client| client.keys().await)?;
         let listed = Vec::from_iter(self.validators.iter().copied().filter(|it| all.contains(it)));
-        if !listed.is_empty() && self.stage() >= Some(Stage::Deleted) {
-            self.set_stage(Stage::Unsettled)?;
+        if !listed.is_empty() {
+            self.update_client(|client| client.stage = client.stage.min(Stage::Unsettled))?;
+            self.note_keys_seen()?;
         }
 
         // Some clients forget the settings along with the keys.
@@ -341,22 +445,6 @@ impl Removal {
             self.has_current_settings = true;
         }
         Ok(listed)
-    }
-
-    /// Returns the first validator whose outcome is missing or not accepted, with the reason.
-    fn first_refusal(
-        &self,
-        outcomes: &[KeyOutcome],
-        accepts: impl Fn(&ValidatorPubkey, KeyStatus) -> bool,
-    ) -> Option<(ValidatorPubkey, String)> {
-        self.validators.iter().enumerate().find_map(|(position, validator)| {
-            let outcome = outcomes.get(position);
-            if outcome.is_some_and(|outcome| accepts(validator, outcome.status)) {
-                return None;
-            }
-            let message = outcome.and_then(|it| it.message.clone()).filter(|it| !it.is_empty());
-            Some((*validator, message.unwrap_or_else(|| "it gave no reason".to_owned())))
-        })
     }
 
     /// Sends requests to the known client.
@@ -400,9 +488,9 @@ impl Removal {
         if values.all(|value| value == first) { first } else { None }
     }
 
-    /// A validator whose key shares may have left this computer.
-    fn released(&self) -> Option<ValidatorPubkey> {
-        self.validators.iter().copied().find(|validator| self.store.is_released(validator))
+    /// The validators of which no key share has left this computer.
+    fn returnable(&self) -> Result<Vec<ValidatorPubkey>, RemovalError> {
+        self.store.unreleased(&self.validators)
     }
 
     fn stage(&self) -> Option<Stage> {
@@ -431,6 +519,22 @@ impl Removal {
         }
         Ok(())
     }
+}
+
+/// Returns the first validator whose outcome is missing or not accepted, with the reason.
+fn first_refusal(
+    validators: &[ValidatorPubkey],
+    outcomes: &[KeyOutcome],
+    accepts: impl Fn(&ValidatorPubkey, KeyStatus) -> bool,
+) -> Option<(ValidatorPubkey, String)> {
+    validators.iter().enumerate().find_map(|(position, validator)| {
+        let outcome = outcomes.get(position);
+        if outcome.is_some_and(|outcome| accepts(validator, outcome.status)) {
+            return None;
+        }
+        let message = outcome.and_then(|it| it.message.clone()).filter(|it| !it.is_empty());
+        Some((*validator, message.unwrap_or_else(|| "it gave no reason".to_owned())))
+    })
 }
 
 fn token_from(typed: Option<&Secret>, file: Option<&Path>) -> Result<Secret, RemovalError> {

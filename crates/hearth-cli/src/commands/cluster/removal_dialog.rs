@@ -74,6 +74,7 @@ pub(crate) trait OldClientSteps {
     /// Describes a block that one of the validators is about to propose.
     fn block_ahead(&mut self) -> anyhow::Result<Option<String>>;
     fn delete(&mut self) -> anyhow::Result<()>;
+    fn confirm_stopped(&mut self) -> anyhow::Result<()>;
     fn state_gone(&mut self) -> anyhow::Result<()>;
     fn check(&mut self) -> anyhow::Result<OldClientView>;
     fn put_back(&mut self, copy: &Path, password: &Secret) -> anyhow::Result<()>;
@@ -197,6 +198,10 @@ impl OldClientArguments {
             }
             shown = obstacle;
             std::thread::sleep(POLL_INTERVAL);
+            // A script can't press Enter, so it's taken to have stopped a client that's down.
+            if view.step == RemovalStep::StopClient {
+                let _still_running = steps.confirm_stopped();
+            }
             view = steps.check()?;
         }
     }
@@ -297,6 +302,9 @@ impl<Steps: OldClientSteps> Dialog<'_, Steps> {
                 "" if deletes && self.steps.check()?.step == RemovalStep::InClient => {
                     report(wait_for_blocks(self.steps).and_then(|()| self.steps.delete()));
                 }
+                "" if view.step == RemovalStep::StopClient => {
+                    report(self.steps.confirm_stopped());
+                }
                 CONNECT => self.connect()?,
                 STATEMENT => self.steps.state_gone()?,
                 PUT_BACK if view.can_put_back => {
@@ -356,7 +364,11 @@ impl<Steps: OldClientSteps> Dialog<'_, Steps> {
 }
 
 fn question(view: &OldClientView, deletes: bool) -> String {
-    let action = if deletes { "remove the keys from the old client" } else { "check again" };
+    let action = match view.step {
+        _ if deletes => "remove the keys from the old client",
+        RemovalStep::StopClient => "confirm that you've stopped it",
+        _ => "check again",
+    };
     let mut others = vec![CONNECT];
     others.extend(view.can_put_back.then_some(PUT_BACK));
     others.extend((!view.is_stated_gone).then_some(STATEMENT));

@@ -38,6 +38,8 @@ pub enum RemovalError {
     Api { source: KeymanagerError, advice: String },
     /// The client at the confirmed address isn't the one that runs this validator.
     NotListed(ValidatorPubkey),
+    /// The keys were deleted at this address, so no client can prove at another that it's the same.
+    OtherAddress(String),
     /// The client didn't confirm that it has deleted this key.
     NotDeleted { validator: ValidatorPubkey, reason: String },
     /// The client's response has no valid signing history.
@@ -45,20 +47,30 @@ pub enum RemovalError {
     /// The client didn't confirm that it has imported this key.
     NotImported { validator: ValidatorPubkey, reason: String },
     /// Key shares may have left this computer, so the key can't be put back.
-    SharesLeft(ValidatorPubkey),
+    SharesLeft,
+    /// It isn't known which validators one of this node's clusters has.
+    ClusterUnreadable(String),
 
     /// The client hasn't confirmed the deletion of all keys yet.
     NotRemoved,
     /// The client lists this key again, although it has been deleted.
     Returned(ValidatorPubkey),
-    /// The client hasn't been seen to stop since it deleted the keys.
+    /// The owner hasn't stopped the client since it deleted the keys.
     NotStopped,
+    /// The owner says that the client has stopped, but it responds.
+    StillRunning,
     /// The client isn't running, so it can't show which keys it loads.
     NotStarted,
     /// These files of a validator client still have a key.
     InFiles(Vec<String>),
     /// Without the API, the folders don't show that the keys are gone.
     CannotTell { reasons: Vec<String>, advice: String },
+    /// This validator has attested since its key left the old client.
+    OtherSigner(ValidatorPubkey),
+    /// It isn't known whether a validator has.
+    SignersUnknown(String),
+    /// A command that can't remove keys has found them in these places of a validator client.
+    OfflineInClient(Vec<String>),
 }
 
 impl RemovalError {
@@ -132,6 +144,16 @@ impl Explain for RemovalError {
                 format!("the client at this address doesn't have validator {validator}"),
                 "Enter the address of the client that runs it",
             ),
+            Self::OtherAddress(known) => Explanation::new(
+                format!(
+                    "the keys were deleted at {known}, and Hearth can't tell whether the client at \
+                     another address is the same one"
+                ),
+                format!(
+                    "Start the old client with its API at {known} again, or forward that port to \
+                     it, and connect to that address"
+                ),
+            ),
             Self::NotDeleted { validator, reason } => Explanation::new(
                 format!("the old client didn't delete validator {validator}: {reason}"),
                 "If it loads this key from a folder or a remote signer, take the key out of its \
@@ -145,8 +167,13 @@ impl Explain for RemovalError {
                 format!("the old client didn't import validator {validator}: {reason}"),
                 "Check the copy's password, and try again",
             ),
-            Self::SharesLeft(validator) => Explanation::new(
-                format!("key shares of validator {validator} may have left this computer"),
+            Self::ClusterUnreadable(reason) => Explanation::new(
+                format!("Hearth can't tell whether a cluster runs these validators: {reason}"),
+                "Restore that cluster. If it has other validators, you can also stop it and move \
+                 its directory away",
+            ),
+            Self::SharesLeft => Explanation::new(
+                "key shares of these validators may have left this computer",
                 "If a client signs alongside their holders, the validator is slashed. Make sure \
                  that none of them can sign before you use the full key again",
             ),
@@ -163,13 +190,18 @@ impl Explain for RemovalError {
             ),
             Self::NotStopped => Explanation::new(
                 "the old client has deleted the keys, but it may load them again at its next startup",
-                "Stop the old validator client now, and wait until Hearth has noticed. Leave your \
-                 beacon node and execution client running",
+                "Stop the old validator client now, and don't start it until Hearth asks you to. \
+                 Leave your beacon node and execution client running",
+            ),
+            Self::StillRunning => Explanation::new(
+                "the old client still responds",
+                "Stop it, wait until it has exited, and try again",
             ),
             Self::NotStarted => Explanation::new(
                 "the old client has stopped",
-                "Start the old validator client the way it usually starts, and leave it running, \
-                 so that Hearth can see which keys it loads",
+                "Start the old validator client the way it usually starts, but with its Keymanager \
+                 API still on at the same address. Leave it running, so that Hearth can see which \
+                 keys it loads",
             ),
             Self::InFiles(files) => Explanation::new(
                 format!("a validator client's folder still has the keys: {}", files.join(", ")),
@@ -182,6 +214,23 @@ impl Explain for RemovalError {
                     reasons.join("; ")
                 ),
                 format!("Connect Hearth to the client. {advice}"),
+            ),
+            Self::OtherSigner(validator) => Explanation::new(
+                format!("validator {validator} has signed since its key left the old client"),
+                "Connect Hearth to the client that runs it now, and remove the keys from that one",
+            ),
+            Self::SignersUnknown(reason) => Explanation::new(
+                format!(
+                    "Hearth can't tell whether a validator has signed since its key left the old \
+                     client: {reason}"
+                ),
+                "Check that your beacon node is running and synced, and try again",
+            ),
+            Self::OfflineInClient(places) => Explanation::new(
+                format!("a validator client's folder still has the keys: {}", places.join(", ")),
+                "If that client ever starts with them, the validators can be slashed. Copy the \
+                 keystores and their passwords to a new directory, delete the validators from the \
+                 client, and split the copy",
             ),
         }
     }

@@ -13,12 +13,14 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::state::{OLD_CLIENT, StateFile};
 use hearth_files::write::{replace_private, sync_folder};
+use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_slashing::MAX_JSON_BYTES;
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, UnixMillis, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::error::RemovalError;
+use crate::verify::read_lock;
 
 const OLD_CLIENTS: &str = "old-clients";
 const RELEASED: &str = "released";
@@ -30,6 +32,9 @@ pub(super) struct Record {
     /// Where the encrypted copy was last reopened.
     pub(super) copy: Option<PathBuf>,
     pub(super) client: Option<KnownClient>,
+    /// When the keys were last seen: in `client` if there is one, and otherwise in a folder.
+    #[serde(default)]
+    pub(super) seen_at: UnixMillis,
 }
 
 /// A client that has listed all of the keys, which proves that it's the old client.
@@ -58,13 +63,14 @@ pub(super) enum Stage {
     Unsettled,
     /// It has deleted all keys, and their history is saved.
     Deleted,
-    /// It has stopped since then.
+    /// The owner has stopped it since then.
     Stopped,
 }
 
 /// The files of one removal.
 #[derive(Debug)]
 pub(super) struct Store {
+    data_dir: PathBuf,
     folder: PathBuf,
     released: PathBuf,
     file: StateFile<Record>,
@@ -75,12 +81,54 @@ impl Store {
     pub(super) fn new(data_dir: &Path, validators: &[ValidatorPubkey]) -> Self {
         let hash = Sha256::digest(String::from_iter(validators.iter().map(ToString::to_string)));
         let name = hex::encode(Vec::from_iter(hash.into_iter().take(8)));
-        let all = data_dir.join(OLD_CLIENTS);
-        let folder = all.join(name);
-        Self { file: StateFile::new(&folder, OLD_CLIENT), folder, released: all.join(RELEASED) }
+        Self::in_folder(data_dir, data_dir.join(OLD_CLIENTS).join(name))
     }
 
-    pub(super) fn read(&self) -> Result<Record, RemovalError> {
+    fn in_folder(data_dir: &Path, folder: PathBuf) -> Self {
+        Self {
+            data_dir: data_dir.to_owned(),
+            file: StateFile::new(&folder, OLD_CLIENT),
+            folder,
+            released: data_dir.join(OLD_CLIENTS).join(RELEASED),
+        }
+    }
+
+    /// Whether any removal has begun in this data directory.
+    pub(super) fn has_any_removal(&self) -> bool {
+        self.data_dir.join(OLD_CLIENTS).is_dir()
+    }
+
+    /// Reads the record. If these validators were deleted more recently as part of a larger set, it
+    /// takes over that set's record and histories.
+    pub(super) fn read_or_inherit(
+        &self,
+        validators: &[ValidatorPubkey],
+    ) -> Result<Record, RemovalError> {
+        let own = self.read()?;
+        let covers = |client: &KnownClient| {
+            client.stage > Stage::Listed
+                && validators.iter().all(|validator| client.settings.contains_key(validator))
+        };
+
+        // An unreadable record is skipped. Without one, the keys count as still in the client.
+        let entries = fs::read_dir(self.data_dir.join(OLD_CLIENTS)).into_iter().flatten().flatten();
+        let newest = entries
+            .map(|entry| Self::in_folder(&self.data_dir, entry.path()))
+            .filter_map(|store| Some((store.read().ok()?, store)))
+            .filter(|(it, _)| it.seen_at > own.seen_at && it.client.as_ref().is_some_and(covers))
+            .max_by_key(|(record, _)| record.seen_at);
+        let Some((mut record, source)) = newest else { return Ok(own) };
+
+        if let Some(client) = &mut record.client {
+            client.settings.retain(|validator, _| validators.contains(validator));
+        }
+        create_durably(&self.folder).map_err(RemovalError::file(&self.folder))?;
+        source.histories().try_for_each(|path| self.add_history(&read_history(&path)?))?;
+        self.write(&record)?;
+        Ok(record)
+    }
+
+    fn read(&self) -> Result<Record, RemovalError> {
         // Without the record, Hearth knows nothing about the client, and the keys count as there.
         self.file.read_or_default().map_err(RemovalError::file(self.file.path()))
     }
@@ -103,9 +151,7 @@ impl Store {
     }
 
     pub(super) fn latest_history(&self) -> Result<Option<String>, RemovalError> {
-        let Some(path) = self.histories().last() else { return Ok(None) };
-        let json = hearth_files::read_text(&path, MAX_JSON_BYTES);
-        Ok(Some(json.map_err(RemovalError::file(&path))?.to_string()))
+        self.histories().last().map(|path| read_history(&path)).transpose()
     }
 
     fn histories(&self) -> impl Iterator<Item = PathBuf> {
@@ -125,11 +171,29 @@ impl Store {
         })
     }
 
-    /// Whether key shares of the validator may have left this computer. If Hearth can't tell, they
-    /// may have.
-    pub(super) fn is_released(&self, validator: &ValidatorPubkey) -> bool {
-        self.released.join(validator.to_string()).try_exists().unwrap_or(true)
+    /// Returns those of the validators that are neither marked nor in one of this node's clusters,
+    /// whose key shares may have been made on another computer.
+    pub(super) fn unreleased(
+        &self,
+        validators: &[ValidatorPubkey],
+    ) -> Result<Vec<ValidatorPubkey>, RemovalError> {
+        let mut left = validators.to_vec();
+        left.retain(|it| matches!(self.released.join(it.to_string()).try_exists(), Ok(false)));
+
+        for folder in cluster_folders(&self.data_dir).map_err(RemovalError::file(&self.data_dir))? {
+            let lock = read_lock(&folder.join(LOCK))
+                .map_err(|error| RemovalError::ClusterUnreadable(error.to_string()))?;
+            for known in &lock.validators {
+                left.retain(|it| known.public_key.as_slice() != it.as_bytes().as_slice());
+            }
+        }
+        Ok(left)
     }
+}
+
+fn read_history(path: &Path) -> Result<String, RemovalError> {
+    let json = hearth_files::read_text(path, MAX_JSON_BYTES);
+    Ok(json.map_err(RemovalError::file(path))?.to_string())
 }
 
 /// Creates a folder in [`OLD_CLIENTS`] and those above it, so that they survive a power cut.

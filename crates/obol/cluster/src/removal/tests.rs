@@ -11,6 +11,7 @@ use super::*;
 use crate::keys::{read_chosen_keys, validator_of};
 
 const PASSWORD: &str = "seven kettles near the harbor";
+const LOCK: &str = include_str!("../../../obol/tests/vectors/cluster-lock-v1.10.0.json");
 const POOL: ExecutionAddress = ExecutionAddress::new([0xd4; 20]);
 
 #[test]
@@ -23,7 +24,10 @@ fn keys_only_count_as_removed_once_the_client_has_started_without_them() {
         removal.delete(moment()).unwrap();
         assert_eq!(owner.client.keys(), [validator(3)], "the other validator stays");
         assert_eq!(step(&mut removal), StopClient);
+        assert!(matches!(removal.confirm_stopped(), Err(RemovalError::StillRunning)));
         owner.client.stop();
+        assert_eq!(step(&mut removal), StopClient, "the connection may just have dropped");
+        removal.confirm_stopped().unwrap();
         assert_eq!(step(&mut removal), StartClient);
         owner.client.start_again();
 
@@ -31,7 +35,7 @@ fn keys_only_count_as_removed_once_the_client_has_started_without_them() {
         let mut removal = owner.open("deposit");
         assert_eq!(step(&mut removal), Removed);
         assert_eq!((removal.fee_recipient(), removal.graffiti()), (Some(POOL), Some("Sam")));
-        let proof = removal.release().unwrap();
+        let proof = removal.release(&[]).unwrap();
         assert!(proof.covers(&moved()) && !proof.covers(&[validator(3)]));
         assert_eq!(targets(proof.history().unwrap()), [8, 8]);
     }
@@ -48,7 +52,7 @@ fn key_that_returns_at_startup_or_through_a_remote_signer_is_still_there() {
         }
         owner.restart(&mut removal);
 
-        assert!(matches!(removal.release(), Err(RemovalError::Returned(_))), "{behavior:?}");
+        assert!(matches!(removal.release(&[]), Err(RemovalError::Returned(_))), "{behavior:?}");
         assert_eq!(removal.history(), None, "the client may have signed since");
         // Merely stopping the client doesn't bring the earlier progress back.
         owner.client.stop();
@@ -175,19 +179,107 @@ fn keys_go_back_with_their_history_and_fee_recipient_until_a_share_may_have_left
     assert_eq!(owner.client.keys().len(), 3);
     assert_eq!(owner.client.imported_history(), history);
     assert_eq!(owner.client.fee_recipient(validator(1)), Some(POOL));
-    assert!(matches!(removal.release(), Err(RemovalError::NotRemoved)));
+    assert!(matches!(removal.release(&[]), Err(RemovalError::NotRemoved)));
 
-    // Another plan releases one of the validators.
+    // An offline command splits the keys.
     removal.delete(moment()).unwrap();
-    let mut other =
-        Removal::open(&owner.path("data"), &[validator(2)], Path::new(""), None).unwrap();
-    other.state_client_is_gone();
-    let _proof = other.release().unwrap();
+    release_offline(&owner.path("data"), &moved(), &owner.path("copy"), None).unwrap();
 
     assert!(!removal.check().unwrap().can_put_back);
     let refused = removal.put_back(&owner.path("copy"), &PASSWORD.into());
-    assert!(matches!(refused, Err(RemovalError::SharesLeft(it)) if it == validator(2)));
+    assert!(matches!(refused, Err(RemovalError::SharesLeft)));
     assert_eq!(owner.client.keys(), [validator(3)]);
+}
+
+#[test]
+fn smaller_set_continues_the_removal_and_the_other_key_can_go_back() {
+    let owner = Owner::new(Behavior::Lodestar);
+    let mut both = owner.ready();
+    both.delete(moment()).unwrap();
+
+    let mut one = Removal::open(&owner.path("data"), &[validator(2)], Path::new(""), None).unwrap();
+    one.connect(&owner.access()).unwrap();
+    owner.restart(&mut one);
+    assert_eq!(one.fee_recipient(), Some(POOL));
+    assert_eq!(targets(one.release(&[]).unwrap().history().unwrap()), [8, 8]);
+
+    assert!(both.check().unwrap().can_put_back);
+    both.put_back(&owner.path("copy"), &PASSWORD.into()).unwrap();
+    let keys = owner.client.keys();
+    assert!(keys.contains(&validator(1)) && !keys.contains(&validator(2)));
+}
+
+#[test]
+fn key_of_a_cluster_in_the_data_directory_does_not_go_back() {
+    let owner = Owner::new(Behavior::Lodestar);
+    let mut removal = owner.ready();
+    removal.delete(moment()).unwrap();
+    let put_back = |removal: &mut Removal| removal.put_back(&owner.path("copy"), &PASSWORD.into());
+
+    let path = owner.path("data/cluster-lock.json");
+    fs::write(&path, "{").unwrap();
+    assert!(matches!(put_back(&mut removal), Err(RemovalError::ClusterUnreadable(_))));
+
+    let mut lock: serde_json::Value = serde_json::from_str(LOCK).unwrap();
+    lock["distributed_validators"][0]["distributed_public_key"] = validator(1).to_string().into();
+    fs::write(&path, lock.to_string()).unwrap();
+    put_back(&mut removal).unwrap();
+    let keys = owner.client.keys();
+    assert!(!keys.contains(&validator(1)) && keys.contains(&validator(2)));
+}
+
+#[test]
+fn earlier_removal_only_counts_while_the_chain_shows_no_other_signer() {
+    let owner = Owner::new(Behavior::Lodestar);
+    let mut removal = owner.ready();
+    removal.delete(moment()).unwrap();
+    owner.restart(&mut removal);
+    let yesterday = clock::now().saturating_sub(24 * HOUR_MS);
+    removal.update(|record| record.seen_at = yesterday).unwrap();
+
+    let mut removal = owner.open("deposit");
+    assert!(matches!(removal.release(&[]), Err(RemovalError::SignersUnknown(_))));
+    removal.require_no_signer(|_| Ok(None)).unwrap();
+    assert_eq!(step(&mut removal), Removed);
+
+    let refused = removal.require_no_signer(|since| Ok((since == yesterday).then(|| validator(1))));
+    assert!(matches!(refused, Err(RemovalError::OtherSigner(_))));
+    let mut removal = owner.open("deposit");
+    assert_eq!((step(&mut removal), removal.history()), (InClient, None));
+    assert!(!removal.view().can_put_back && removal.store.history_folder().is_some());
+}
+
+#[test]
+fn owner_is_told_which_address_has_to_come_back_after_the_deletion() {
+    let owner = Owner::new(Behavior::Prysm);
+    let mut removal = owner.ready();
+    removal.delete(moment()).unwrap();
+
+    let other = MockValidatorClient::start(Behavior::Prysm, &[], Root::new([7; 32]));
+    let token = Some(other.token().into());
+    let refused =
+        removal.connect(&OldClientAccess { address: other.address(), token, token_file: None });
+    let remedy = format!("with its API at {} again", owner.client.address());
+    assert!(refused.unwrap_err().to_string().contains(&remedy));
+
+    owner.client.stop();
+    removal.confirm_stopped().unwrap();
+    assert!(removal.check().unwrap().obstacle.unwrap().contains("Keymanager API still on"));
+}
+
+#[test]
+fn offline_split_refuses_keys_in_a_clients_folder_and_needs_no_data_directory() {
+    let owner = Owner::new(Behavior::Lodestar);
+    let (data, home) = (owner.path("data"), Some(owner.home.path()));
+    let split = |opened| release_offline(&data, &moved(), &owner.path(opened), home);
+
+    assert!(matches!(split("lodestar"), Err(RemovalError::OfflineInClient(_))));
+    split("deposit").unwrap();
+    assert!(!data.exists());
+
+    fs::create_dir_all(owner.path(".local/share/lodestar")).unwrap();
+    fs::rename(owner.path("lodestar"), owner.path(".local/share/lodestar/hoodi")).unwrap();
+    assert!(matches!(split("deposit"), Err(RemovalError::OfflineInClient(it)) if it.len() == 2));
 }
 
 #[test]
@@ -217,7 +309,7 @@ fn keystore_in_the_clients_folder_outweighs_the_api_and_the_statement() {
     owner.restart(&mut removal);
     removal.state_client_is_gone();
 
-    let refused = removal.release();
+    let refused = removal.release(&[]);
     assert!(
         matches!(refused, Err(RemovalError::InFiles(it)) if it == [left.display().to_string()])
     );
@@ -307,7 +399,7 @@ impl Owner {
 
     fn restart(&self, removal: &mut Removal) {
         self.client.stop();
-        removal.check().unwrap();
+        removal.confirm_stopped().unwrap();
         self.client.start_again();
     }
 }
@@ -331,7 +423,7 @@ fn moment() -> NoBlockAhead {
 /// Returns the current step, and checks that there's no proof before the last one.
 fn step(removal: &mut Removal) -> RemovalStep {
     let step = removal.check().unwrap().step;
-    assert!(step == Removed || removal.release().is_err());
+    assert!(step == Removed || removal.release(&[]).is_err());
     step
 }
 

@@ -49,6 +49,10 @@ impl OldClientSteps for Steps {
         self.call("delete")
     }
 
+    fn confirm_stopped(&mut self) -> anyhow::Result<()> {
+        self.call("stopped")
+    }
+
     fn state_gone(&mut self) -> anyhow::Result<()> {
         self.view.step = Removed;
         self.call("statement")
@@ -80,7 +84,7 @@ fn options(folder: &Path) -> OldClientArguments {
 fn only_the_removal_or_the_statement_ends_the_dialog_well() {
     let restart = [StopClient, StartClient, Removed];
     for (mut steps, typed, calls, is_removed) in [
-        (Steps::connected(&restart), vec!["", "", ""], "copy blocks delete", true),
+        (Steps::connected(&restart), vec!["", "", ""], "copy blocks delete stopped", true),
         (Steps::connected(&restart), vec!["", PUT_BACK, ""], "copy blocks delete put back", false),
         (Steps::connected(&restart), vec![PUT_BACK], "copy", false),
         (Steps::default(), vec!["", "keys removed", "continue anyway"], "copy blocks", false),
@@ -125,8 +129,14 @@ fn script_fails_unless_the_keys_are_seen_to_be_gone() {
     let folder = tempfile::tempdir().unwrap();
     let with_copy = || options(folder.path());
     for (options, mut steps, calls, is_removed) in [
-        (with_copy(), Steps::connected(&[StopClient, Removed]), "copy blocks delete", true),
-        (with_copy(), Steps::connected(&[StopClient, InClient]), "copy blocks delete", false),
+        (with_copy(), Steps::connected(&[StopClient, Removed]), "copy blocks delete stopped", true),
+        (with_copy(), Steps::connected(&[InClient]), "copy blocks delete", false),
+        (
+            with_copy(),
+            Steps::connected(&[StopClient, InClient]),
+            "copy blocks delete stopped",
+            false,
+        ),
         (OldClientArguments::default(), Steps::connected(&[Removed]), "", false),
         (OldClientArguments::default(), Steps::default(), "", false),
     ] {
