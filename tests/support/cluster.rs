@@ -64,6 +64,11 @@ impl TestCluster {
         self.beacon_node = Some(server.expect("the port is free"));
     }
 
+    /// Address of the execution client next to the beacon node.
+    pub fn execution_url(&self) -> String {
+        self.beacon_node.as_ref().expect("the beacon node runs").execution_url()
+    }
+
     /// Starts every node.
     pub fn start(&mut self) {
         self.start_with(|_, _| {});

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::sync::Arc;
 
+use hearth_api::check::Objection;
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::lido::LidoValidator;
-use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{
     ReportStakeRequest, RequestStage, StakeAnnouncement, StakeKind, StakeView,
@@ -104,6 +104,7 @@ impl Host for Alone {
         &self,
         _keys: &[ValidatorPubkey],
         _are_own: bool,
+        _is_first_deposit: bool,
     ) -> Result<Option<String>, Objection> {
         Ok(None)
     }

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use hearth_api::check::Objection;
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::exit::ExitRequest;
 use hearth_api::lido::LidoValidator;
-use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{PrepareStakeRequest, StakeAnnouncement, StakeKind, StakeView};
 use hearth_beacon::BeaconNodes;
@@ -180,6 +180,7 @@ impl Host for MemberNode {
         &self,
         _keys: &[ValidatorPubkey],
         _are_own: bool,
+        _is_first_deposit: bool,
     ) -> Result<Option<String>, Objection> {
         Ok(None)
     }

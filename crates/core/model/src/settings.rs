@@ -87,6 +87,11 @@ pub struct ChangeSettingsRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub execution_client: Option<String>,
+    /// The URL of another execution client, which scans SSV Network's event logs instead. It has
+    /// the same form as `execution_client`, and takes effect at once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub log_client: Option<String>,
     /// Whether the node checks for Hearth updates automatically. Takes effect at once.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
@@ -147,6 +152,8 @@ pub struct NodeSettings {
     pub obol_api: Option<String>,
     /// URL of an execution client without its secrets, if there is one.
     pub execution_client: Option<String>,
+    /// URL of the execution client that scans SSV Network instead, without its secrets.
+    pub log_client: Option<String>,
     /// The address at which this node's SSV operator takes part in key ceremonies (DKG), if it
     /// does.
     pub ssv_ceremonies: Option<String>,

@@ -239,12 +239,10 @@ impl<H: Host> StakeService<H> {
         public.or_else(|| self.host.test_network()).map(|network| network.chain_id)
     }
 
-    /// The chain id of the network with this name.
-    fn chain_id_by_name(&self, name: &str) -> Option<u64> {
+    /// The public network or the custom testnet with this name.
+    fn network_by_name(&self, name: &str) -> Option<Network> {
         let mut networks = Network::public().chain(self.host.test_network());
-        networks
-            .find(|network| network.name.eq_ignore_ascii_case(name.trim()))
-            .map(|network| network.chain_id)
+        networks.find(|network| network.name.eq_ignore_ascii_case(name.trim()))
     }
 
     /// Returns a copy of the book, which is loaded on first use.

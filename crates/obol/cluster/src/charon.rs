@@ -7,7 +7,7 @@ use std::path::Path;
 
 use hearth_files::{ReadError, names, read_json};
 use hearth_home::draft::{CopyError, create_synced};
-use hearth_home::folder::LOCK;
+use hearth_home::folder::{LOCK, UNCHECKED_SPLIT};
 use hearth_obol::cluster::{KEY_LOCK_FILE, MAX_FILE_BYTES, OVERRIDES_FILE};
 
 use crate::shared_stake::copy_shared_stake;
@@ -28,8 +28,8 @@ pub(super) fn is_public_file(name: &str) -> bool {
 }
 
 /// Copies the files without secrets: the lock, the definition, fee recipient overrides, deposit
-/// data and the files of a shared stake. The node key's lock file is copied too, so that any wait
-/// that it imposes also applies to the copy.
+/// data and the files of a shared stake. The node key's lock file and the marker of an unchecked
+/// split are copied too, so that any wait that they impose also applies to the copy.
 pub(super) fn copy_public_files(from: &Path, to: &Path) -> Result<(), CopyError> {
     copy_files(from, to, |_| true)?;
     copy_shared_stake(from, to)
@@ -49,7 +49,7 @@ pub(super) fn copy_files(
         // Source: obol-cluster.md 9.1.
         let mode = match name.as_str() {
             LOCK => 0o400,
-            KEY_LOCK_FILE => 0o600,
+            KEY_LOCK_FILE | UNCHECKED_SPLIT => 0o600,
             OVERRIDES_FILE => 0o644,
             name if is_public_file(name) => 0o444,
             _ => continue,

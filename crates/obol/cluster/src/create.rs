@@ -8,6 +8,7 @@ use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_home::clock;
 use hearth_home::draft::{Draft, Unwritable, create_synced};
+use hearth_home::folder::UNCHECKED_SPLIT;
 use hearth_obol::cluster::{
     Definition, DkgAlgorithm, NewCluster, OperatorEntry, PlanError, deal, deal_definition,
     threshold_warning,
@@ -69,6 +70,8 @@ pub struct Creation {
     /// The earlier signing history of keys that are being split. Each operator's folder gets a
     /// copy.
     pub history: Option<OldHistory>,
+    /// Whether the nodes must search for copied key shares before they first start the cluster.
+    pub is_unchecked_split: bool,
 }
 
 /// Result of [`create_cluster`].
@@ -147,7 +150,12 @@ impl Creation {
             dkg_algorithm: DkgAlgorithm::Default,
         };
         let blueprint = Blueprint::Options { options: Box::new(options), operators };
-        Self { folder: folder.to_owned(), blueprint, insecure_keys: true, history: None }
+        Self::new(folder.to_owned(), blueprint, true)
+    }
+
+    /// A cluster of new validators.
+    pub const fn new(folder: PathBuf, blueprint: Blueprint, insecure_keys: bool) -> Self {
+        Self { folder, blueprint, insecure_keys, history: None, is_unchecked_split: false }
     }
 
     /// Sets a test cluster's withdrawal address and fee recipient to `address`.
@@ -280,6 +288,12 @@ pub fn create_cluster(
     if let Some(history) = &creation.history {
         for (operator, node) in OperatorIndex::all(operators).zip(&drafts) {
             history.under_shares(&cluster_keys(&dealt.lock, operator)).store(node)?;
+        }
+    }
+
+    if creation.is_unchecked_split {
+        for node in &drafts {
+            create_synced(&node.join(UNCHECKED_SPLIT), b"{}\n", 0o600)?;
         }
     }
 

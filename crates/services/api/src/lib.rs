@@ -160,6 +160,6 @@ pub mod view;
 pub mod wallet;
 
 pub use hearth_model::{
-    beacons, charter, cluster, deposit, disclosure, display, error, exit, keys, lido, secret,
-    settings, slashing, slashings, split, text, web_pages,
+    beacons, charter, check, cluster, deposit, disclosure, display, error, exit, keys, lido,
+    old_client, secret, settings, slashing, slashings, split, text, web_pages,
 };

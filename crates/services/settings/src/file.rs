@@ -220,6 +220,9 @@ fn change_services(
     if let Some(url) = &request.execution_client {
         put_url(file, "execution-client", bare(url), before.execution_client.as_deref())?;
     }
+    if let Some(url) = &request.log_client {
+        put_url(file, "log-client", bare(url), before.log_client.as_deref())?;
+    }
     if let Some(url) = &request.obol_api {
         put_url(file, "obol-api", bare(url), before.obol_api.as_deref())?;
     }

@@ -33,6 +33,7 @@ const APPLIED_AT_ONCE: &[&str] = &[
     "keep-awake",
     "battery-limit",
     "obol-api",
+    "log-client",
     "check-updates",
     "preview-releases",
     "explain-duties",
@@ -122,6 +123,11 @@ impl SettingsHandle {
             }
             _ => state.in_effect.execution_client.clone(),
         }
+    }
+
+    /// Like [`Settings::client_for_logs`], with the latest execution client.
+    pub fn log_client(&self) -> Option<String> {
+        self.in_effect().log_client.or_else(|| self.execution_client())
     }
 
     /// Time servers that the node uses.
@@ -330,6 +336,7 @@ fn keys_of(request: &ChangeSettingsRequest) -> Vec<&'static Key> {
         battery_limit: _,
         obol_api,
         execution_client,
+        log_client,
         check_updates: _,
         preview_releases: _,
         explain_duties: _,
@@ -348,6 +355,7 @@ fn keys_of(request: &ChangeSettingsRequest) -> Vec<&'static Key> {
         ("metrics", metrics.is_some()),
         ("obol-api", obol_api.is_some()),
         ("execution-client", execution_client.is_some()),
+        ("log-client", log_client.is_some()),
         ("builders", builders.is_some()),
         ("builder-urls", builder_urls.is_some()),
         ("gas-limit", gas_limit.is_some()),
@@ -412,7 +420,8 @@ impl Inner {
         } = request;
 
         // A cluster's handle refuses these node-wide settings.
-        let clients = beacon_nodes.is_some() || execution_client.is_some();
+        let clients =
+            beacon_nodes.is_some() || execution_client.is_some() || request.log_client.is_some();
         let services =
             time_servers.is_some() || obol_api.is_some() || request.ssv_ceremonies.is_some();
         let nodes = clients || services || metrics.is_some() || request.builders.is_some();
@@ -489,6 +498,7 @@ fn shown(settings: &Settings) -> NodeSettings {
         battery_limit: *battery_limit,
         obol_api: obol_api.as_deref().map(without_secret),
         execution_client: execution_client.as_deref().map(without_secret),
+        log_client: settings.log_client.as_deref().map(without_secret),
         check_updates: *check_updates,
         preview_releases: *preview_releases,
         explain_duties: *explain_duties,
@@ -773,6 +783,27 @@ mod tests {
         }
         assert_eq!(change(" ").await.unwrap().settings.execution_client, None);
         assert_eq!(handle.execution_client(), None);
+    }
+
+    #[tokio::test]
+    async fn log_client_takes_over_only_the_scans_at_once_and_keeps_its_secret() {
+        let folder = tempfile::tempdir().unwrap();
+        let own = Some("http://127.0.0.1:8545".to_owned());
+        let in_effect = Settings { execution_client: own.clone(), ..Settings::default() };
+        let handle = SettingsHandle::new(folder.path(), in_effect);
+        let change = |url: &str| {
+            let log_client = Some(url.to_owned());
+            handle.change(ChangeSettingsRequest { log_client, ..ChangeSettingsRequest::default() })
+        };
+
+        let reply = change(SECRET).await.unwrap();
+        assert_eq!(reply.settings.log_client.as_deref(), Some(SHOWN));
+        assert!(!reply.restart_needed);
+        assert_eq!(handle.log_client().as_deref(), Some(SECRET));
+        assert_eq!(handle.execution_client(), own);
+
+        change("").await.unwrap();
+        assert_eq!(handle.log_client(), own);
     }
 
     #[tokio::test]

@@ -42,6 +42,10 @@ pub const CHANGED_MARK: &[u8] = b"{}\n";
 /// Content of [`RESTORED`] in a restored backup, which can also be one of a changed cluster.
 pub const BACKUP_MARK: &[u8] = b"{\"backup\":true}\n";
 
+/// A marker file in a cluster whose keys were split without a search for copied key shares. The
+/// node makes that search before it first starts the cluster, and then removes the file.
+pub const UNCHECKED_SPLIT: &str = "unchecked-split.json";
+
 /// Lists the folders of a node's clusters: the data directory itself if it has a cluster lock, then
 /// those in `clusters/` by name. An unreadable folder counts as a cluster, so that the caller
 /// notices the problem.

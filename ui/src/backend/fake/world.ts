@@ -164,6 +164,7 @@ export class World {
     keep_awake: null,
     battery_limit: 10,
     obol_api: null,
+    log_client: null,
     ssv_ceremonies: null,
     execution_client: null,
     check_updates: true,
@@ -208,7 +209,7 @@ export class World {
     backed_up_ms: null,
     tested_ms: null,
   };
-  ssv: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
+  ssv: SsvReply = { running: null, failed: null, operators: null, opened: null, made: null, checked: null, watched: null };
   stake: StakeView = { requests: [], announced: [], unannounced: [], lido: null };
   /** Whether the withdrawal address is a Safe. */
   hasSafe = false;

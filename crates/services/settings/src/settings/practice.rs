@@ -50,6 +50,7 @@ impl Settings {
         Self {
             ssv,
             execution_client: self.execution_client.filter(|url| is_local_url(url)),
+            log_client: self.log_client.filter(|url| is_local_url(url)),
             metrics: self.metrics.filter(|address| address.ip().is_loopback()),
             map_ports: false,
             // QUIC dials from a socket on all addresses.
