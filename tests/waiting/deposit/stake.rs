@@ -10,7 +10,9 @@ use std::time::Instant;
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::client::Client;
-use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress, SignDepositsRequest};
+use hearth_api::deposit::{
+    AnnounceDepositRequest, DepositCheck, DepositProgress, SignDepositsRequest,
+};
 use hearth_api::error::UiError;
 use hearth_api::forming::PlanClusterRequest;
 use hearth_api::lido::LIDO;
@@ -149,6 +151,12 @@ fn constants(withdrawability_delay: u64) -> Constants {
 
 fn order(kind: StakeKind, validator: impl ToString, gwei: u64) -> PrepareStakeRequest {
     PrepareStakeRequest::new(kind, &validator.to_string(), (gwei > 0).then_some(Gwei::new(gwei)))
+}
+
+/// The next deposit of an operator whose peers have never said which forks they support.
+fn lone_deposit(validator: ValidatorPubkey) -> PrepareStakeRequest {
+    let overrides = vec![DepositCheck::Fork];
+    PrepareStakeRequest { overrides, ..order(StakeKind::Deposit, validator, 0) }
 }
 
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
@@ -369,8 +377,12 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     second.stall(false);
     announced_exit_is_no_theft(&mut window).await;
 
-    let (_, small) =
-        prepare_after(&mut window, &deposit, &["running cluster"]).await.expect("it is due");
+    let silent = prepare_after(&mut window, &deposit, &["running cluster"]).await;
+    assert!(
+        silent.as_ref().is_err_and(|it| it.contains("operator 2 and operator 3")),
+        "{silent:?}"
+    );
+    let (_, small) = prepare(&mut window, lone_deposit(staker.key(0))).await;
     assert_refused(&mut window, deposit.clone(), "earlier transaction").await;
     assert_refused(&mut window, by_file, "earlier transaction").await;
     assert_eq!(small.from.as_deref(), Some(BURN_ADDRESS));

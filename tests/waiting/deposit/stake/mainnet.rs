@@ -42,7 +42,7 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
     let link = Link::start(&beacon.url(), FAST).await;
     let (_node, mut window) = staker.start(1, &commands(&staker, &link, &beacon)[0]).await;
 
-    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
+    let deposit = lone_deposit(staker.key(0));
     let is_complete = |view: &NodeView| view.clusters[0].deposit.step == DepositStep::Complete;
     pass_epochs(&staker, 8).await;
     for (title, is_whole) in [("the first deposit waits", false), ("the whole stake waits", true)] {
@@ -78,7 +78,7 @@ async fn day_on_which_a_payment_waits_takes_a_sixth_of_a_read_in_each_epoch() {
     let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
     let (_node, mut window) = staker.start(1, &commands(&staker, &link, &beacon)[0]).await;
-    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
+    let deposit = lone_deposit(staker.key(0));
     let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
     let (id, transaction) = prepared.expect("it is due");
     pass_epochs(&staker, 8).await;
@@ -101,7 +101,7 @@ async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_bef
     let is_rest_due =
         |view: &NodeView| matches!(view.clusters[0].deposit.step, DepositStep::Rest { .. });
 
-    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
+    let deposit = lone_deposit(staker.key(0));
     let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
     let (request, transaction) = prepared.expect("it is due");
     window
@@ -159,7 +159,7 @@ async fn prepare_over(conditions: Conditions) {
         .await
         .expect("the page opens, so the watch reads too");
     let mut page = open_window(&staker.cluster.home(1), &mut node).await;
-    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
+    let deposit = lone_deposit(staker.key(0));
     let began = Instant::now();
     let (shown, prepared) = tokio::join!(
         page.stake(StakeRequest { validator: staker.key(1).to_string() }),
@@ -192,7 +192,7 @@ async fn memory_is_bounded_and_a_queue_of_ten_times_the_size_is_refused() {
         let link = Link::start(&beacon.url(), conditions).await;
         let [(node, mut window), _friend] = attesting_pair(&staker, &link, &beacon).await;
 
-        let deposit = order(StakeKind::Deposit, staker.key(0), 0);
+        let deposit = lone_deposit(staker.key(0));
         until("it is prepared, or the refusal names the queue", async || {
             match try_prepare(&mut window, &deposit).await {
                 Ok(_) => scale < 10,
