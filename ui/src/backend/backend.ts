@@ -84,6 +84,8 @@ export interface AppShell {
   restart(): Promise<void>;
   /** Opens a file dialog; `null` if no path was chosen. */
   choose(choice: PathChoice): Promise<string | null>;
+  /** Opens a dialog for one or more existing files; `null` if none was chosen. */
+  chooseFiles(): Promise<string[] | null>;
   /** Starts a practice run. The app then reloads the UI, because each page load is tied to one node. */
   startPractice(kind: PracticeKind): Promise<void>;
   /** Deletes the practice run. The app then reloads the UI. */

@@ -178,6 +178,7 @@ export class TauriBackend implements Backend {
     },
     stopReason: () => app("app_stop_reason"),
     choose: (choice: PathChoice) => app("app_choose", choice),
+    chooseFiles: () => app("app_choose", { what: "files" }),
     startsAtLogin: (wanted: boolean | null) => app("app_starts_at_login", { wanted }),
     stoppedLog: (request: RequestOf<"logs">) => app("app_stopped_log", request),
     collectReport: () => app("app_collect_report"),

@@ -1,6 +1,6 @@
 import { untrack } from "svelte";
 
-import type { SsvFailure, SsvProgress, SsvReply, SsvTask, SsvTaskKind, UiError } from "$api";
+import type { SsvFailure, SsvKeystoresRequest, SsvProgress, SsvReply, SsvTask, SsvTaskKind, UiError } from "$api";
 
 import type { Backend } from "../backend/backend";
 import { asUiError } from "../backend/errors";
@@ -41,15 +41,13 @@ export class SsvModel {
     return this.#request(() => this.backend.call("ssv", {}));
   }
 
-  /**
-   * Starts a task. A second call is ignored while the first is pending, as after a double click. The node would refuse
-   * it, and that would hide the progress of the first.
-   */
-  async start(network: string, task: SsvTask): Promise<void> {
-    if (this.#isStarting) return;
-    this.#isStarting = true;
-    await this.#request(() => this.backend.call("ssv_start", { network, task }));
-    this.#isStarting = false;
+  start(network: string, task: SsvTask): Promise<void> {
+    return this.#start(() => this.backend.call("ssv_start", { network, task }));
+  }
+
+  /** Starts the task that opens keystores for a split. */
+  openKeystores(request: SsvKeystoresRequest): Promise<void> {
+    return this.#start(() => this.backend.call("ssv_open_keystores", request));
   }
 
   /** Turns on alerts for an account. */
@@ -75,6 +73,17 @@ export class SsvModel {
   failureOf(task: SsvTaskKind): SsvFailure | null {
     const failed = this.reply?.failed ?? null;
     return failed?.task === task ? failed : null;
+  }
+
+  /**
+   * Starts a task. A second call is ignored while the first is pending, as after a double click. The node would refuse
+   * it, and that would hide the progress of the first.
+   */
+  async #start(ask: () => Promise<SsvReply>): Promise<void> {
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    await this.#request(ask);
+    this.#isStarting = false;
   }
 
   /** The reply to the latest request wins, in whatever order replies arrive. */

@@ -4,8 +4,11 @@ import { LIDO } from "../../../crates/services/api/bindings/api";
 
 import { findings } from "./axe";
 import { foldFaults } from "./fold";
+import { PASSPHRASE, saveCopy, see, stateThatClientIsGone, stopClient } from "./old-client";
 import { CLIENTS, isAt, nameCluster, planUpToMoney, press, runHere, skipComputer } from "./setup";
 import { within, type Window } from "./window";
+
+const FEES = "0x52908400098527886E0F7030069857D2E4169EE7";
 
 async function createInvitations({ page }: Window): Promise<void> {
   await press(page, "Next", "Save the plan");
@@ -17,12 +20,13 @@ async function pass(window: Window, seconds: number): Promise<void> {
   for (let second = 0; second < seconds; second += 1) await window.advance(1_000);
 }
 
-/** Goes from the keystore page, with its folder filled in, to the confirmation that the keys are removed. */
-async function splitUpToRemoval(window: Window): Promise<void> {
+/** Goes from the keystore page, with its keystores chosen, to the dialog that removes the keys. */
+async function splitUpToRemoval(window: Window, usesApi: boolean): Promise<void> {
   const { page } = window;
   await page.getByLabel("Keystore password").fill("secret");
-  await press(page, "Open the keystores", "Next");
+  await press(page, "Open the keystores", "Next", usesApi ? "Connect" : "Continue without the API");
   await planUpToMoney(page, "Family");
+  if (!usesApi) await page.getByLabel("Fee recipient").fill(FEES);
   await createInvitations(window);
   await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
   await page.keyboard.press("Escape");
@@ -30,9 +34,6 @@ async function splitUpToRemoval(window: Window): Promise<void> {
   await press(page, "They match");
   await pass(window, 14);
   await press(page, "Remove the keys…");
-  await pass(window, 11);
-  await page.getByLabel("keys removed").fill("keys removed");
-  await press(page, "I've removed these keys");
 }
 
 function currentStep({ page }: Window): Promise<string> {
@@ -59,7 +60,7 @@ describe("the owner of a validator", () => {
       await page.getByLabel("Validator index").fill("1234567");
       await press(page, "Next", /^Split the key/);
       await page.getByLabel("Keystore password").fill("secret");
-      await press(page, "Open the keystores", "Next");
+      await press(page, "Open the keystores", "Next", "Connect");
       await press(page, "Use my own computers");
       await page.getByLabel("Name of this computer").fill("laptop");
       await press(page, "Next");
@@ -69,6 +70,7 @@ describe("the owner of a validator", () => {
         ["Where should the money go?", "3 Plan"],
         ["Name your cluster", "3 Plan"],
         ["Who will run it?", "3 Plan"],
+        ["Connect your validator client", "2 Your validator"],
         ["Validators for the cluster", "2 Your validator"],
         ["Open your keystores", "2 Your validator"],
         ["How do you want to move validator 1234567?", "2 Your validator"],
@@ -85,7 +87,7 @@ describe("the owner of a validator", () => {
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.getByLabel("Keystore password").fill("secret");
-      await press(page, "Open the keystores", "Next");
+      await press(page, "Open the keystores", "Next", "Connect");
       await page.getByRole("radio", { name: "3", exact: true }).check();
       await planUpToMoney(page, "Family");
       await press(page, "Next");
@@ -101,81 +103,66 @@ describe("the owner of a validator", () => {
       expect((fees?.y ?? Infinity) + (fees?.height ?? 0)).toBeLessThan(answer?.y ?? 0);
     }));
 
-  test("can use the execution client that the check for a staking pool lacks", () =>
-    within({ at: "/existing/1234567/split", scenario: "unused-execution" }, async (window) => {
-      const { page } = window;
-      await page.getByRole("textbox", { name: "Keystore folder" }).fill("/home/sam/rocketpool");
+  test("can't split without an execution client", () =>
+    within({ at: "/existing/1234567/split", scenario: "unused-execution" }, async ({ page }) => {
       await page.getByLabel("Keystore password").fill("secret");
       await press(page, "Open the keystores");
-      await page.getByText("You can enter the fee recipient in the Plan step.").waitFor();
-      expect(await foldFaults(window, "text=Use this execution client")).toEqual([]);
-      await press(page, "Use this execution client");
-      await page.getByLabel("Keystore password").fill("secret");
-      await press(page, "Open the keystores");
-      await page.getByText("a contract that Hearth doesn't recognize").waitFor();
+      await page.getByText(/execution client/).waitFor();
+      expect(await page.getByRole("button", { name: "Next" }).getAttribute("aria-disabled")).toBe("true");
     }));
 
-  test("can continue if the old client's folder can't be checked, but only on purpose", () =>
+  test("can't pass a folder that Hearth can't check, except by stating that the client is gone", () =>
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.getByRole("textbox", { name: "Keystore folder" }).fill("/home/sam/prysm");
-      await splitUpToRemoval(window);
-      await page.getByRole("alert").getByText("can't tell whether the keys are gone").waitFor();
-      expect(await page.getByRole("button", { name: "Continue anyway" }).getAttribute("aria-disabled")).toBe("true");
-      await page.getByLabel("I've checked that no validator client").check();
-      await press(page, "Continue anyway");
+      await splitUpToRemoval(window, false);
+      await saveCopy(window);
+      await see(window, "can't tell whether the keys are gone");
+      const begin = page.getByRole("button", { name: "Start the key ceremony" });
+      expect(await begin.count()).toBe(0);
+      await stateThatClientIsGone(window);
 
       const history = page.getByRole("textbox", { name: "Old client's signing history" });
-      expect(await history.inputValue(), "the folder may be an old copy").toBe("");
+      await history.fill("");
+      expect(await begin.getAttribute("aria-disabled"), "no history is chosen").toBe("true");
+      const place = await begin.boundingBox();
+      await page.getByLabel("Continue without the history").check();
+      expect(await begin.boundingBox(), "no other button takes its place").toEqual(place);
+      await page.getByLabel("Continue without the history").uncheck();
       await history.fill("/home/sam/prysm/export.json");
-      await press(page, "Start the key ceremony");
+      await begin.click();
       await isAt(page, "Creating the keys");
     }));
 
-  test("copies a laptop's folder to the server, and again after removing the keys", () =>
+  test("sends a server only the chosen keystores, gets the copy, and can put the keys back when leaving", () =>
     within({ at: "/existing/1234567/split", scenario: "server:empty" }, async (window) => {
       const { page } = window;
       await page.getByRole("radio", { name: "On this computer" }).check();
-      await page.getByRole("textbox", { name: "Keystore folder" }).fill("~/.lighthouse/hoodi/validators");
-      const command = await page.locator("main code").innerText();
-      expect(command).toContain("scp -r ~/.lighthouse/hoodi/validators scp://");
-      await page.getByText("including every key and password. Delete ~/hearth-keystores on your server").waitFor();
-      await splitUpToRemoval(window);
-
-      expect(await page.locator("dialog code").innerText()).toBe(command);
-      expect(await window.asked("remaining_keys"), "the copy is still the old one").toBe(0);
-      await press(page, "Check the folder");
-      await page.getByRole("alert").getByText("/home/sam/hearth-keystores/").waitFor();
+      await press(page, "Choose the files…");
+      await page.getByText("1 file chosen").waitFor();
+      await splitUpToRemoval(window, true);
+      await saveCopy(window, null);
+      await page.getByText("The copy is in /home/sam/chosen/hearth-key-copy.zip").waitFor();
       expect(await findings(window)).toEqual([]);
-      await press(page, "Check again", "Start the key ceremony");
-      await pass(window, 9);
-      await page.getByText("Delete ~/hearth-keystores on your server. It has everything you copied").waitFor();
-    }));
-
-  test("isn't offered the history of an overruled server copy, and is told to delete the copy when leaving", () =>
-    within({ at: "/existing/1234567/split", scenario: "server:empty" }, async (window) => {
-      const { page } = window;
-      await page.getByRole("radio", { name: "On this computer" }).check();
-      await page.getByRole("textbox", { name: "Keystore folder" }).fill("~/.lighthouse/hoodi/validators");
-      await splitUpToRemoval(window);
-      await press(page, "Check the folder");
-      await page.getByLabel("I've checked that no validator client").check();
-      await press(page, "Continue anyway");
-
-      await page.getByRole("alert").getByText("its signing history is out of date").waitFor();
-      expect(await page.getByRole("textbox", { name: "Old client's signing history" }).inputValue()).toBe("");
-      const begin = page.getByRole("button", { name: "Start the key ceremony" });
-      expect(await begin.getAttribute("aria-disabled")).toBe("true");
+      await press(page, "Remove the keys now");
+      await stopClient(window);
+      await see(window, "Start the key ceremony");
 
       await press(page, "Cancel this cluster…");
-      await page.getByRole("dialog").getByText("Delete ~/hearth-keystores on your server").waitFor();
+      const dialog = page.getByRole("dialog");
+      await dialog.getByText("miss their duties until you put them back").waitFor();
+      await dialog.getByRole("button", { name: "Choose the files…" }).click();
+      await dialog.getByLabel("Passphrase for the copy").fill(PASSPHRASE);
+      await dialog.getByRole("button", { name: "Import into the old client" }).click();
+      await page.getByText("The keys are back in the old client.").waitFor();
     }));
 
   test("goes on to the backup step after the ceremony, although the validator is already active", () =>
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
-      await splitUpToRemoval(window);
-      await press(page, "Check again");
+      await splitUpToRemoval(window, false);
+      await saveCopy(window);
+      await see(window, "Start the key ceremony");
       await page.getByText("/home/sam/.lighthouse/hoodi/validators/slashing_protection.sqlite").waitFor();
       await press(page, "Start the key ceremony");
       await pass(window, 12);
@@ -186,24 +173,24 @@ describe("the owner of a validator", () => {
       expect(await page.innerText("nav ol")).not.toContain("Deposit");
     }));
 
-  test("is warned about a pool's validator, and has to enter its fee recipient", () =>
+  test("is warned about a pool's validator, and has to enter its fee recipient without the API", () =>
     within({ at: "/existing/1234567/split", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.getByRole("textbox", { name: "Keystore folder" }).fill("/home/sam/.rocketpool/data/validators");
       await page.getByLabel("Keystore password").fill("secret");
       await page.getByRole("button", { name: "Open the keystores" }).click();
       await page.getByRole("alert").getByText("can also recreate keys").waitFor();
-      await page.getByRole("button", { name: "Next" }).click();
+      await press(page, "Next", "Continue without the API");
       await planUpToMoney(page, "Family");
 
       const next = page.getByRole("button", { name: "Next" });
       expect(await next.getAttribute("aria-disabled")).toBe("true");
-      await page.getByLabel("Fee recipient").fill("0x52908400098527886E0F7030069857D2E4169EE7");
+      await page.getByLabel("Fee recipient").fill(FEES);
       await press(page, "Next", "Save the plan");
       expect(await window.asked("plan_cluster")).toBe(1);
     }));
 
-  test("splits only the named key, and removes it from the old client in a step of its own", () =>
+  test("splits only the named key, and has Hearth take it out of the old client", () =>
     within({ at: "/", scenario: "empty" }, async (window) => {
       const { page } = window;
       await press(page, "Start", /^An existing validator/, /^Run it in a cluster/);
@@ -219,8 +206,16 @@ describe("the owner of a validator", () => {
       await page.getByText("Validator 1234569 was skipped.").waitFor();
       expect(await page.getByLabel("Validator 1234567").isChecked()).toBe(true);
       expect(await page.getByLabel("Validator 1234568").isChecked()).toBe(false);
-      await page.getByRole("button", { name: "Next" }).click();
+      await press(page, "Next");
+      await page.getByLabel("Or the token itself").fill("wrong");
+      expect(await page.getByLabel("Keymanager API address").inputValue()).toBe("http://127.0.0.1:5062");
+      await press(page, "Connect");
+      await page.getByText("The old client rejected the token.").waitFor();
+      await page.getByLabel("Or the token itself").fill("");
+      await press(page, "Connect");
       await planUpToMoney(page, "Family");
+      expect(await page.getByLabel("Fee recipient").inputValue()).toBe(FEES);
+      await page.getByText("“Sam's node”").waitFor();
       await page.getByText("The cluster will take over your validator.").waitFor();
       await createInvitations(window);
       await page.getByText("Already staked. Never pay for a deposit.").waitFor();
@@ -240,39 +235,25 @@ describe("the owner of a validator", () => {
       expect(await page.innerText("main")).not.toContain("nothing is lost");
 
       await page.getByRole("button", { name: "Remove the keys…" }).click();
-      const step = await page.getByRole("dialog").innerText();
-      for (const part of ["1234567", "/home/sam/.lighthouse/hoodi", "slashed"]) expect(step).toContain(part);
-      const removed = page.getByRole("button", { name: "I've removed these keys" });
-      await pass(window, 11);
-      expect(await removed.getAttribute("aria-disabled"), "the phrase is not typed").toBe("true");
-      await page.getByLabel("keys removed").fill("keys removed");
-      await removed.click();
-      await page.getByRole("alert").getByText("The keys are still there").waitFor();
-      expect(await begin.count(), "a keystore remains").toBe(0);
-      await page.getByRole("button", { name: "Check again" }).click();
-
-      await page.getByRole("button", { name: "I'm not ready" }).click();
-      await page.getByRole("button", { name: "Remove the keys…" }).waitFor();
-      expect(await begin.count(), "the confirmation has lapsed").toBe(0);
-      await page.getByRole("button", { name: "Remove the keys…" }).click();
-      await pass(window, 11);
-      await page.getByLabel("keys removed").fill("keys removed");
-      await removed.click();
-
-      await page.getByText("before you put the keys back in the old client").waitFor();
-      expect(await history.inputValue()).toMatch(/slashing_protection\.sqlite$/);
-      await history.fill("");
-      expect(await begin.getAttribute("aria-disabled"), "no history is chosen").toBe("true");
-      const place = await begin.boundingBox();
-      await page.getByLabel("Continue without the history").check();
-      expect(await begin.boundingBox(), "no other button takes its place").toEqual(place);
-      await page.getByLabel("Continue without the history").uncheck();
-      await history.fill("/home/sam/history.json");
+      const remove = page.getByRole("button", { name: "Remove the keys now" });
+      await page.getByText("first save an encrypted copy").waitFor();
+      expect(await remove.count(), "there is no copy yet").toBe(0);
+      await saveCopy(window);
+      await page.getByRole("dialog").getByText("Validator 1234567").waitFor();
+      await remove.click();
+      for (const step of ["proposes a block in 2 minutes", "Now stop the old client", "Start the old client again"]) {
+        await see(window, step);
+        expect(await begin.count(), step).toBe(0);
+        if (step === "Now stop the old client") await stopClient(window);
+      }
+      await see(window, "before you put the keys back in the old client");
+      await page.getByText("Put the keys back", { exact: true }).waitFor();
+      expect(await history.count(), "the old client has returned it").toBe(0);
       await begin.click();
       await page.getByRole("heading", { name: "Creating the keys" }).waitFor();
       await pass(window, 9);
       await page.getByText("Every operator has the old signing history.").waitFor();
-      await page.getByText("start it again for those").waitFor();
+      await page.getByText("Leave the old client running").waitFor();
     }));
 
   test("plans a consolidation only with the pasted address, so a mistyped index plans nothing", () =>

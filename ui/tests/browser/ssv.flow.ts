@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { typeWordsBack } from "./backup";
 import { foldFaults } from "./fold";
+import { saveCopy, see, stateThatClientIsGone, stopClient } from "./old-client";
 import { press } from "./setup";
 import { eventually, within, type Window } from "./window";
 
@@ -10,6 +11,7 @@ import { eventually, within, type Window } from "./window";
 const field = (page: Page, label: string): Locator => page.getByLabel(label, { exact: true });
 
 const OWNER = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+const FEES = "0x52908400098527886E0F7030069857D2E4169EE7";
 
 describe("a staker without friends", () => {
   /** Lets the current task of the node end. */
@@ -19,7 +21,7 @@ describe("a staker without friends", () => {
     await window.page.waitForSelector("main progress", { state: "detached" });
   }
 
-  /** Answers the questions of a split, up to its statement. */
+  /** Answers the questions of a split, up to the old client. */
   async function nameKeys(page: Page, validators: string): Promise<void> {
     await field(page, "Operator IDs").fill("12 220 221 223");
     await press(page, "Next");
@@ -29,7 +31,6 @@ describe("a staker without friends", () => {
     expect(await page.locator("main button.first").getAttribute("aria-disabled"), "no validator is named").toBe("true");
     await field(page, "Validators to split").fill(validators);
     await press(page, "Next");
-    await field(page, "Key shares file").fill("/home/sam/keyshares.json");
   }
 
   /** Lets time pass until the open dialog has a text. A reading of the page can come before its task. */
@@ -170,51 +171,62 @@ describe("a staker without friends", () => {
       await page.getByRole("button", { name: "Save a file for a Safe" }).waitFor();
     }));
 
-  test("splits existing keys only after the old program was silent for long enough", () =>
+  /** Confirms the fee recipient in its field and the operators, and opens the dialog that removes the keys. */
+  async function planSplit(window: Window): Promise<void> {
+    await press(window.page, "Next");
+    await finishTask(window);
+    await press(window.page, "Confirm these operators");
+    await finishTask(window);
+    await press(window.page, "Remove the keys…");
+  }
+
+  test("takes the keys out of the old client, and registers only once the account pays that client's address", () =>
     within({ scenario: "ssv", at: "/start/existing" }, async (window) => {
       const { page } = window;
       await press(page, /^Hand it to professionals/);
       await nameKeys(page, "1234567");
+      await page.getByRole("button", { name: "Lighthouse" }).waitFor();
       expect(await foldFaults(window, undefined), "with existing keys").toEqual([]);
-      const split = page.getByRole("button", { name: "Create the key shares" });
-      expect(await split.getAttribute("aria-disabled")).toBe("true");
-      await page.getByRole("checkbox").check();
+      await press(page, "Connect");
+      await page.getByText("This is the address that your validator client uses now.").waitFor();
+      expect(await field(page, "Fee recipient").inputValue()).toBe(FEES);
+      await planSplit(window);
+      await saveCopy(window);
+      await press(page, "Remove the keys now");
+      await stopClient(window);
+      await see(window, "Create the key shares");
 
-      await split.click();
-      await finishTask(window);
-      await page.getByRole("button", { name: "Confirm these operators" }).click();
-      await page.getByLabel("keys removed").waitFor();
-      const step = await page.getByRole("dialog").innerText();
-      for (const part of ["1234567", "/home/sam/validator_keys", "slashed"]) expect(step).toContain(part);
-      for (let second = 0; second < 11; second += 1) await window.advance(1_000);
-      await page.getByLabel("keys removed").fill("keys removed");
-      await page.getByRole("button", { name: "I've removed these keys" }).click();
-      await finishTask(window);
-      await page.getByRole("alert").getByText("its slashing protection file is missing").waitFor();
-      const history = field(page, "Slashing protection file");
-      await history.fill("/home/sam/recent.json");
-      await split.click();
-      await finishTask(window);
-      await page.getByText("You can try again in").waitFor();
-      await history.fill("/home/sam/history.json");
-      await split.click();
+      expect(await field(page, "Slashing protection file").count(), "the old client has returned it").toBe(0);
+      await field(page, "Key shares file").fill("/home/sam/keyshares.json");
+      await press(page, "Create the key shares");
       await finishTask(window);
       await page.getByText("The key shares are ready.").waitFor();
+
+      await press(page, "Register with your wallet");
+      await finishTask(window);
+      expect(await page.getByRole("dialog").count(), "the account pays its owner").toBe(0);
+      await press(page, "Change the account's fee recipient…");
+      await seeInDialog(window, FEES);
     }));
 
-  test("splits keys without a signing history if the validators ran in SSV Network", () =>
+  test("splits existing keys only after the old program was silent for long enough", () =>
     within({ scenario: "ssv", at: "/hire/split" }, async (window) => {
       const { page } = window;
       await nameKeys(page, "all");
-      await page.getByRole("checkbox").check();
-      await page.getByRole("radio", { name: "SSV Network" }).check();
-      expect(await field(page, "Slashing protection file").count()).toBe(0);
-      const split = page.getByRole("button", { name: "Create the key shares" });
-      expect(await split.getAttribute("aria-disabled"), "this statement is another one").toBe("true");
-      await page.getByRole("checkbox", { name: /removed from SSV/ }).check();
-      await split.click();
+      await press(page, "Continue without the API");
+      expect(await field(page, "Fee recipient").inputValue(), "Hearth doesn't choose it").toBe("");
+      await field(page, "Fee recipient").fill(FEES);
+      await planSplit(window);
+      await stateThatClientIsGone(window);
+
+      await field(page, "Key shares file").fill("/home/sam/keyshares.json");
+      const history = field(page, "Slashing protection file");
+      await history.fill("/home/sam/recent.json");
+      await press(page, "Create the key shares");
       await finishTask(window);
-      await page.getByRole("button", { name: "Confirm these operators" }).click();
+      await page.getByText("You can try again in").waitFor();
+      await history.fill("");
+      await press(page, "Create the key shares");
       await finishTask(window);
       await page.getByText("The key shares are ready.").waitFor();
     }));

@@ -61,7 +61,8 @@ import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
 import { searchDirectory } from "./ssv-directory";
 import { askOperator } from "./ssv-operator";
-import { openKeystores, PLACES, remainingKeys } from "./keystores";
+import { openKeystores, PLACES } from "./keystores";
+import { FakeOldClient } from "./old-client";
 import { fakePractice } from "./practice";
 import { FakeStake, FakeWallet } from "./stake";
 import { trends } from "./trends";
@@ -86,6 +87,7 @@ export class FakeBackend implements Backend {
   readonly #committee: FakeCommittee;
   readonly #exits: FakeExits;
   readonly #ssv: FakeSsv;
+  readonly #oldClient = new FakeOldClient();
   readonly #stake: FakeStake;
   readonly #wallet: FakeWallet;
   readonly #watched = new FakeWatchList();
@@ -115,6 +117,7 @@ export class FakeBackend implements Backend {
     this.#ssv = new FakeSsv(
       () => this.clock.now(),
       () => this.world.settings.execution_client !== null,
+      this.#oldClient,
       world.ssv,
     );
     this.#forming = new FakeForming(
@@ -151,6 +154,7 @@ export class FakeBackend implements Backend {
       quit: () => Promise.resolve(),
       restart: () => Promise.resolve(),
       choose: (wanted) => Promise.resolve(`/home/sam/${wanted.what === "new_file" ? wanted.name : "chosen"}`),
+      chooseFiles: () => Promise.resolve(["/home/sam/validator_keys/keystore-m_0.json"]),
       ...fakePractice(
         world,
         clock,
@@ -303,10 +307,10 @@ export class FakeBackend implements Backend {
     stake_address: (request) => controller(request, this.world),
     find_keystores: () => PLACES,
     open_keystores: (request) => {
-      this.#forming.keyFolder = request.folder.replace(/^~/, "/home/sam");
+      this.#oldClient.folder = request.folder;
       return openKeystores(request, unusedExecution(this.world) === null);
     },
-    remaining_keys: remainingKeys(),
+    old_client: (request) => this.#oldClient.act(request),
     forming: () => this.#forming.show(),
     plan_cluster: (request) => this.#forming.plan(request),
     plan_change: (request) => {
@@ -328,12 +332,19 @@ export class FakeBackend implements Backend {
     reopen_seat: ({ seat }) => this.#forming.reopen(seat),
     agree: () => this.#forming.agree(),
     set_ready: ({ ready }) => this.#forming.ready(ready),
-    begin_ceremony: (request) => this.#forming.begin(request),
+    begin_ceremony: (request) => {
+      if (this.#forming.current()?.old_history !== undefined) this.#oldClient.release();
+      return this.#forming.begin({ ...request, history: this.#oldClient.view.history ?? request.history });
+    },
     leave_forming: ({ confirmed }) => this.#forming.leave(confirmed),
     plan_seats: planSeats,
     committee: (request) => this.#committee.ask(request),
     ssv: () => this.#ssv.show(),
     ssv_start: (request) => this.#ssv.start(request),
+    ssv_open_keystores: (request) => {
+      this.#oldClient.folder = request.folder;
+      return this.#ssv.open(request);
+    },
     ssv_directory: (request) => searchDirectory(request, this.#ssv.directoryMs),
     ssv_stop: () => this.#ssv.stop(),
     ssv_follow: () => this.#ssv.show(),
@@ -581,6 +592,8 @@ export class FakeBackend implements Backend {
       obol_api: obol_api === undefined ? before.obol_api : obol_api === "" ? null : obol_api,
       execution_client:
         execution_client === undefined ? before.execution_client : execution_client === "" ? null : execution_client,
+      log_client:
+        request.log_client === undefined ? before.log_client : request.log_client === "" ? null : request.log_client,
       check_updates: check_updates ?? before.check_updates,
       preview_releases: preview_releases ?? before.preview_releases,
       explain_duties: explain_duties ?? before.explain_duties,

@@ -125,8 +125,6 @@ type Seat = { nickname: string; taken: boolean; agreed: boolean; ready: boolean;
 
 /** Lobby whose other operators act shortly after this one. */
 export class FakeForming {
-  /** The folder from which keystores were last opened. */
-  keyFolder = "/home/sam/.lighthouse/hoodi";
   #plan: ClusterPlan | null = null;
   /** Existing cluster that is changed. */
   #change: ClusterChangeView | null = null;
@@ -510,7 +508,7 @@ export class FakeForming {
       needs_keystores: false,
       ...((this.#plan?.split.length ?? 0) > 0 && {
         keys_to_remove: {
-          folder: this.keyFolder,
+          folder: "/home/sam/.lighthouse/hoodi",
           validators: (this.#plan?.split ?? []).map((pubkey, at) => ({ pubkey, index: String(1_234_567 + at) })),
         },
         old_history: { found: FOUND_HISTORY, sent: this.#history },

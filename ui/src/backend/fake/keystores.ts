@@ -2,8 +2,6 @@ import type {
   FindKeystoresReply,
   OpenKeystoresReply,
   OpenKeystoresRequest,
-  RemainingKeys,
-  RemainingKeysRequest,
 } from "$api";
 
 import texts from "../../../messages/en.node.json";
@@ -42,6 +40,9 @@ export function openKeystores(
       details: null,
     });
   }
+  if (!checksPool) {
+    return { validators: [], withdrawal_address: null, compounding: false, left_out: [texts["split.noExecutionClient"]] };
+  }
   return {
     validators: [
       { pubkey: validator ?? "", index: SOLO },
@@ -52,24 +53,8 @@ export function openKeystores(
     left_out: [
       "Validator 1234569 was skipped. Its withdrawal address is 0x52908400098527886E0F7030069857D2E4169EE7, so it needs a separate cluster.",
     ],
-    ...(!checksPool && { warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.unchecked"]) }),
-    ...(checksPool &&
-      folder.includes("rocketpool") && {
-        needs_fee_recipient: true,
-        warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.contract"]),
-      }),
-  };
-}
-
-/** The first search still finds a keystore, and later ones don't. A folder named `prysm` can never be checked. */
-export function remainingKeys(): (request: RemainingKeysRequest) => RemainingKeys {
-  let searches = 0;
-  return ({ folder }) => {
-    searches += 1;
-    const wallet = `${folder}/direct/accounts/all-accounts.keystore.json`;
-    if (folder.includes("prysm"))
-      return { files: [], unchecked: [texts["split.remaining.sealed"].replace("{path}", wallet)] };
-    const keystore = `${folder}/validators/0x${"3ac3d1f6".repeat(12)}/voting-keystore.json`;
-    return { files: searches === 1 ? [keystore] : [], unchecked: [] };
+    ...(folder.includes("rocketpool") && {
+      warning: texts["split.pool.risks"].replace("{reason}", texts["split.pool.contract"]),
+    }),
   };
 }

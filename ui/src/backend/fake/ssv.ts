@@ -1,7 +1,8 @@
 import type {
   SsvCluster,
   SsvCoverage,
-  SsvKeys,
+  OldClientView,
+  SsvKeystoresRequest,
   SsvMade,
   SsvOperator,
   SsvOperators,
@@ -18,6 +19,7 @@ import type {
 } from "$api";
 
 import { Failure } from "../backend";
+import type { FakeOldClient } from "./old-client";
 import { ssvSheet } from "./sheets";
 import { preparedFor } from "./ssv-changes";
 import { LISTED } from "./ssv-directory";
@@ -36,6 +38,7 @@ const KINDS: Record<SsvTask["kind"], SsvTaskKind> = {
   load_directory: "operators",
   suggest: "operators",
   create: "make",
+  plan_split: "make",
   split: "make",
   check: "check",
   watch: "watch",
@@ -46,7 +49,8 @@ const STEPS: Record<SsvTask["kind"], SsvStep> = {
   load_directory: "directory",
   suggest: "candidates",
   create: "ceremony",
-  split: "keystores",
+  plan_split: "chain",
+  split: "duties",
   check: "chain",
   watch: "chain",
   prepare: "chain",
@@ -67,11 +71,15 @@ export class FakeSsv {
   directoryMs: number | null = null;
   #reply: SsvReply;
   #task: { task: SsvTask; sinceMs: number } | null = null;
+  #terms: SsvTerms | null = null;
+  /** The fee recipient of every account, which changes as soon as its transaction is prepared. */
+  #feeRecipient = OWNER;
 
   constructor(
     readonly now: () => number,
     /** Whether the node has an execution client. */
     readonly hasClient: () => boolean,
+    readonly oldClient: FakeOldClient,
     begun: SsvReply,
   ) {
     this.#reply = begun;
@@ -95,18 +103,26 @@ export class FakeSsv {
       throw new Failure(
         problem("Your node is busy with another SSV task.", "Wait for it to finish or stop it, then try again."),
       );
-    const { operators, made, checked, watched } = this.#reply;
+    const { operators, opened, made, checked, watched } = this.#reply;
     const kind = KINDS[task.kind];
     this.#reply = {
       running: null,
       failed: null,
       operators: kind === "operators" ? null : operators,
+      opened,
       made: kind === "make" ? null : made,
       checked: kind === "check" ? null : checked,
       watched: task.kind === "watch" && task.subject !== watched?.subject ? null : watched,
     };
     this.#task = { task, sinceMs: this.now() };
     return this.show();
+  }
+
+  open({ validators }: SsvKeystoresRequest): SsvReply {
+    const all = [pubkeyOf("770"), pubkeyOf("771")];
+    const opened = { validators: validators.length === 0 ? all : validators, warnings: [], fee_recipient: null };
+    this.#reply = { ...this.show(), failed: null, made: null, opened };
+    return this.#reply;
   }
 
   stop(): SsvReply {
@@ -136,8 +152,9 @@ export class FakeSsv {
 
   #result(task: SsvTask): Partial<SsvReply> {
     const failed = (error: UiError, retryMs: number | null = null): Partial<SsvReply> => ({
-      failed: { task: KINDS[task.kind], error, retry_ms: retryMs },
+      failed: { task: KINDS[task.kind], error, retry_ms: retryMs, fee_recipient: null },
     });
+    const { opened } = this.#reply;
     switch (task.kind) {
       case "operators":
         if (!this.hasClient())
@@ -163,13 +180,26 @@ export class FakeSsv {
         if (task.ceremony.servers.some(({ address, account }) => address === "" && account === undefined))
           return failed(problem("An operator's address is missing.", "Enter it."));
         return { made: created(task.registration, task.ceremony.validators) };
+      case "plan_split":
+        this.#terms = task.registration;
+        return { opened: opened && { ...opened, fee_recipient: task.fee_recipient } };
       case "split": {
-        const reason = hindrance(task.keys, this.now());
-        return reason === null ? { made: split(task.registration, task.keys.file) } : failed(...reason);
+        if (opened === null || this.#terms === null) return failed(problem("No split is planned.", "Plan it."));
+        const reason = hindrance(task.history, this.oldClient.view, this.now());
+        if (reason !== null) return failed(...reason);
+        this.oldClient.release();
+        return { opened: null, made: split(this.#terms, task.file, opened.fee_recipient) };
       }
       case "check": {
+        if (!this.hasClient()) return failed(problem("No execution client is set.", "Set its address."));
+        const confirmed = task.fee_recipient;
+        if (confirmed === null ? task.file.includes("existing") : confirmed !== this.#feeRecipient) {
+          const error = problem(`The account's fees go to ${this.#feeRecipient}.`, "Confirm the fee recipient.");
+          const account = { account: OWNER, current: this.#feeRecipient, validators: 0, confirmed };
+          return { failed: { task: "check", error, retry_ms: null, fee_recipient: account } };
+        }
         const shares = this.#reply.made?.shares ?? sharesOf([12, 220, 221, 223], OWNER, 1);
-        const chain = this.hasClient() ? registrationOf(shares, task.coverage) : null;
+        const chain = registrationOf(shares, task.coverage);
         if (task.file.includes("registered"))
           return { checked: { file: task.file, shares: { ...shares, validators: [] }, remaining: 0, chain: null } };
         return { checked: { file: task.file, shares, remaining: 0, chain } };
@@ -177,6 +207,7 @@ export class FakeSsv {
       case "prepare": {
         const prepared = preparedFor(task, (this.#reply.watched ?? watchedFor(OWNER, this.now())).clusters);
         if (Array.isArray(prepared)) return failed(problem(...prepared));
+        if (task.change.kind === "fee_recipient") this.#feeRecipient = task.change.address;
         const { transaction, effects, warnings } = prepared;
         const sheet = ssvSheet(transaction, effects.join(" "), { warnings, permanent: task.change.kind === "exit" });
         return { prepared: { ...prepared, sheet } };
@@ -249,17 +280,18 @@ export function created(terms: SsvTerms, validators: number): SsvMade {
     file: `${FOLDER}/keyshares.json`,
     ceremony,
     shares: sharesOf(operatorsIn(terms), terms.owner, validators),
+    fee_recipient: null,
     warnings: [],
   };
 }
 
-function split(terms: SsvTerms, file: string): SsvMade {
-  return { file, ceremony: null, shares: sharesOf(operatorsIn(terms), terms.owner, 2), warnings: [] };
+function split(terms: SsvTerms, file: string, fee_recipient: string | null): SsvMade {
+  return { file, ceremony: null, shares: sharesOf(operatorsIn(terms), terms.owner, 2), fee_recipient, warnings: [] };
 }
 
 /** Why the validators cannot be handed over, with the time of the next attempt. */
-function hindrance({ history, ran_in_ssv_network = false }: SsvKeys, nowMs: number): [UiError, number | null] | null {
-  if (ran_in_ssv_network) return null;
+function hindrance(history: string | null, client: OldClientView, nowMs: number): [UiError, number | null] | null {
+  if (history === null && (client.history !== null || client.is_stated_gone)) return null;
   if (history === null) {
     return [
       problem(

@@ -7,11 +7,10 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import { isServerCopy, PRIVATE_FOLDER } from "./server-copy";
 
   /**
-   * Tells the organizer what to do after their validator key has been split, given that their old validator client
-   * still has the full key. It also says whether every operator has received that client's signing history.
+   * Tells the organizer what to do after their validator key has been split. It also says whether every operator has
+   * received the old validator client's signing history.
    */
   let { forming, cluster }: { forming: Forming; cluster: string } = $props();
 
@@ -27,7 +26,6 @@
 
 <ol class="stack gap-2">
   <li><strong>{t("split.step.stop")}</strong></li>
-  {#if isServerCopy(forming.keys_to_remove?.folder)}<li>{t("split.step.copy", { folder: PRIVATE_FOLDER })}</li>{/if}
   <li>{t("split.step.others")}</li>
   <li>{t("split.step.wait")}</li>
   <li>{t("split.step.backup")}</li>

@@ -2,14 +2,16 @@
   import type { OpenKeystoresReply } from "$api";
   import { SvelteSet } from "svelte/reactivity";
 
+  import Button from "../../components/Button.svelte";
   import Confirmation from "../../components/Confirmation.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Notice from "../../components/Notice.svelte";
   import { t } from "../../lib/messages";
   import type { ExistingRoute } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import Controller from "../controller/Controller.svelte";
-  import { lidoOf } from "../forming/plan";
+  import Connect from "../old-client/Connect.svelte";
+  import { OldClient } from "../old-client/old-client.svelte";
   import Question from "../setup/Question.svelte";
   import Keystores from "./Keystores.svelte";
   import NextFooter from "./NextFooter.svelte";
@@ -17,11 +19,12 @@
 
   /**
    * The flow for splitting existing validator keys among a cluster's operators: open the keystores, select the
-   * validators, and then plan the cluster. `pubkey` is the validator that the user started with, which is preselected.
+   * validators, connect their validator client, and then plan the cluster. `pubkey` is the validator that the user
+   * started with, which is preselected.
    */
   let { route, pubkey }: { route: ExistingRoute; pubkey: string } = $props();
 
-  const { router, toasts } = useApp();
+  const { backend, router } = useApp();
   let folder = $state("");
   let reply = $state.raw<OpenKeystoresReply | null>(null);
   const selected = new SvelteSet<string>();
@@ -29,6 +32,9 @@
 
   /** The selected public keys, limited to those that are in the keystores. */
   const keysToSplit = $derived((reply?.validators ?? []).map((one) => one.pubkey).filter((key) => selected.has(key)));
+
+  /** Set once the user has selected the validators. */
+  let client = $state.raw<OldClient | null>(null);
 
   // The selection is lost when the page reloads.
   $effect(() => {
@@ -41,10 +47,8 @@
     selected.add(pubkey);
   }
 
-  /** The node only checks for a staking pool when it opens the keystores, and the UI doesn't keep their password. */
-  function checkAgain(): void {
-    reply = null;
-    toasts.show(t("split.checkAgain"));
+  function showPlan(): void {
+    router.go({ ...keysPage, page: "plan" });
   }
 </script>
 
@@ -64,23 +68,33 @@
     split={keysToSplit}
     address={reply.withdrawal_address}
     compounding={reply.compounding}
-    needsFeeRecipient={reply.needs_fee_recipient ?? false}
+    oldClient={client?.view ?? null}
     back={keysPage}
   />
+{:else if client !== null}
+  {const old = $derived(client)}
+  <Question title={t("oldClient.ask")} sentence={t("oldClient.sentence")}>
+    <ErrorCard error={old.error} />
+    <Connect client={old} onconnected={showPlan}>
+      {#snippet buttons(missing, connect)}
+        <div><Button small kind="quiet" onclick={showPlan}>{t("oldClient.skip")}</Button></div>
+        <NextFooter
+          label={t("oldClient.connect")}
+          busy={old.busy}
+          {missing}
+          onnext={connect}
+          onback={() => (client = null)}
+        />
+      {/snippet}
+    </Connect>
+  </Question>
 {:else}
   <Question title={t("split.choose")}>
     <Form>
       {#if !reply.validators.some((one) => one.pubkey === pubkey)}
         <Notice tone="warning"><p>{t("split.missing")}</p></Notice>
       {/if}
-      {#if reply.warning !== undefined}
-        {const address = $derived(reply.withdrawal_address)}
-        <Notice tone="warning"><p>{reply.warning}</p></Notice>
-        {#if address !== null && lidoOf(address) === undefined}
-          <p>{t("split.feesLater")}</p>
-          <Controller {address} onclient={checkAgain} />
-        {/if}
-      {/if}
+      {#if reply.warning !== undefined}<Notice tone="warning"><p>{reply.warning}</p></Notice>{/if}
       {#each reply.validators as { pubkey: key, index } (key)}
         <Confirmation
           text={t("split.validator", { index })}
@@ -93,9 +107,7 @@
       {/if}
       <NextFooter
         missing={keysToSplit.length === 0 ? t("split.needsValidator") : null}
-        onnext={() => {
-          router.go({ ...keysPage, page: "plan" });
-        }}
+        onnext={() => (client = new OldClient(backend, () => keysToSplit))}
         onback={() => (reply = null)}
       />
     </Form>

@@ -1,4 +1,6 @@
 <script lang="ts">
+  import type { OldClientView } from "$api";
+
   import { count, t } from "../../lib/messages";
   import type { Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
@@ -16,11 +18,14 @@
     split,
     address,
     compounding,
-    needsFeeRecipient,
+    oldClient,
     back,
-  }: { split: string[]; address: string; compounding: boolean; needsFeeRecipient: boolean; back: Route } = $props();
+  }: { split: string[]; address: string; compounding: boolean; oldClient: OldClientView | null; back: Route } = $props();
 
   const input = new PlanInput(useApp());
+  // The draft may hold the fee recipient of another plan, which must not be suggested for these validators.
+  // svelte-ignore state_referenced_locally
+  input.draft.fees = oldClient?.fee_recipient ?? "";
   const lido = $derived(lidoOf(address));
   const terms = $derived({
     network: input.network(),
@@ -29,7 +34,7 @@
     compounding,
     lido,
     split,
-    needsFeeRecipient,
+    oldClient,
   });
 </script>
 

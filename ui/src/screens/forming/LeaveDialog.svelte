@@ -1,11 +1,14 @@
 <script lang="ts">
   import type { Forming } from "$api";
+  import { onMount } from "svelte";
 
   import Button from "../../components/Button.svelte";
   import Dialog from "../../components/Dialog.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { isServerCopy, PRIVATE_FOLDER } from "../existing/server-copy";
+  import { OldClient } from "../old-client/old-client.svelte";
+  import PutBack from "../old-client/PutBack.svelte";
   import { isOrganizer } from "./words";
 
   /**
@@ -19,7 +22,12 @@
     onleave,
   }: { forming: Forming; busy: boolean; onclose: () => void; onleave: () => void } = $props();
 
-  const { ownComputers } = useApp();
+  const { backend, ownComputers } = useApp();
+
+  const client = new OldClient(backend, () => forming.plan.split);
+  onMount(() => {
+    if (forming.old_history !== undefined) void client.check();
+  });
 
   /** Whether the user's existing keys may already have been split, so that the others could have a working cluster. */
   const mayHaveSplit = $derived(forming.old_history !== undefined && forming.stage !== "inviting");
@@ -40,9 +48,12 @@
 
 <Dialog title={texts.title} {onclose}>
   <div class="stack gap-4">
-    <p>{mayHaveSplit ? t("split.leave") : texts.text}</p>
-    {#if isServerCopy(forming.keys_to_remove?.folder)}
-      <p><strong>{t("split.step.copy", { folder: PRIVATE_FOLDER })}</strong></p>
+    {#if client.view?.can_put_back}
+      <p><strong>{t("oldClient.putBack.first")}</strong></p>
+      <PutBack {client} open />
+      <ErrorCard error={client.error} />
+    {:else}
+      <p>{mayHaveSplit ? t("split.leave") : texts.text}</p>
     {/if}
     <div class="buttons">
       <Button kind="danger" disabled={busy} onclick={onleave}>{texts.act}</Button>

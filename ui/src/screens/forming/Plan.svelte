@@ -85,7 +85,14 @@
   const submitter = $derived(committee === undefined ? model : app.committee);
   const { draft, own } = $derived(input);
   const operators = $derived(terms.seats?.length ?? input.operators);
-  const { network, validators, address, lido, split, shared, needsFeeRecipient = false } = $derived(terms);
+  const { network, validators, address, lido, split, shared, oldClient } = $derived(terms);
+
+  /** An existing validator's fee recipient has no default, because a wrong one can break a staking pool's rules. */
+  const feeRecipient = $derived(
+    split === undefined
+      ? (lido?.feeRecipient ?? textIn(draft.fees) ?? address ?? draft.withdrawal)
+      : draft.fees.trim(),
+  );
 
   const id = $props.id();
 
@@ -136,7 +143,7 @@
     if (page === "cluster") return null;
     // A shared stake needs no address. If `shared` is a string, it says what's wrong with the input.
     if (shared !== undefined) return typeof shared === "string" ? shared : null;
-    if (needsFeeRecipient && draft.fees.trim() === "") return t("plan.needsFeeRecipient");
+    if (split !== undefined && feeRecipient === "") return t("plan.needsFeeRecipient");
     if (address !== null) return addressProblem;
     return draft.withdrawal.trim() === "" ? t("plan.needsWithdrawal") : t("plan.wrongWithdrawal");
   });
@@ -189,7 +196,7 @@
       threshold: null,
       validators,
       withdrawal_address: address ?? draft.withdrawal,
-      fee_recipient: lido?.feeRecipient ?? textIn(draft.fees) ?? address ?? draft.withdrawal,
+      fee_recipient: feeRecipient,
       compounding: lido === undefined && compounding,
       ...(split === undefined ? {} : { split }),
       // A shared stake uses its own Safe, so this overrides both addresses above.
@@ -285,14 +292,15 @@
         {#if address !== null}<Controller {address} {network} {wantsSafe} />{/if}
         {#if committee !== undefined}
           {@render committee.accountField()}
-        {:else if needsFeeRecipient}
+        {:else if split !== undefined}
           <TextField
             mono
             required
             label={t("forming.feeRecipient")}
-            hint={t("plan.poolFeesHint")}
+            hint={feeRecipient === oldClient?.fee_recipient ? t("plan.oldFeesHint") : t("plan.askedFeesHint")}
             bind:value={draft.fees}
           />
+          {#if oldClient?.graffiti}<p class="small">{t("plan.oldGraffiti", { graffiti: oldClient.graffiti })}</p>{/if}
         {:else if lido === undefined}
           <Disclosure title={t("plan.otherFees")} bind:open={showsFeeRecipient}>
             <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={draft.fees} />

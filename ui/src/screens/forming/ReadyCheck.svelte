@@ -1,13 +1,17 @@
 <script lang="ts">
   import type { Forming } from "$api";
+  import { onMount } from "svelte";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
   import OldHistory from "../existing/OldHistory.svelte";
-  import RemoveKeys from "../existing/RemoveKeys.svelte";
+  import { OldClient } from "../old-client/old-client.svelte";
+  import PutBack from "../old-client/PutBack.svelte";
+  import RemoveKeys from "../old-client/RemoveKeys.svelte";
   import FixOwnCheck from "./FixOwnCheck.svelte";
   import { failedHere, seatName } from "./words";
 
@@ -15,12 +19,12 @@
    * The waiting room before the key ceremony. Each invited operator says that they're ready, and then the organizer,
    * who has seat 1, starts the ceremony.
    *
-   * If the plan splits existing keys, the organizer has two more steps first: removing the keys from their old
-   * validator client, and choosing that client's signing history (slashing protection database).
+   * If the plan splits existing keys, the organizer first removes them from their old validator client. Unless that
+   * client has returned its signing history (slashing protection database), they then choose it.
    */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
 
-  const { ownComputers } = useApp();
+  const { backend, ownComputers } = useApp();
 
   const id = $props.id();
   const ownSeat = $derived(forming.seats.find((seat) => seat.number === forming.me));
@@ -44,23 +48,21 @@
 
   const splitsOwnKeys = $derived(forming.me === 1 && forming.plan.split.length > 0);
 
-  /** The progress of removing the keys from the old client. "shown" means that its dialog is open. */
-  let removal = $state<"due" | "shown" | "done">("due");
-  const areKeysRemoved = $derived(removal === "done");
+  const client = new OldClient(backend, () => forming.plan.split);
+  let showsRemoval = $state(false);
+  const areKeysRemoved = $derived(client.isRemoved);
 
   // Only ask for the history once the keys are removed, because an earlier export would lack the last attestations.
-  const asksForHistory = $derived(areKeysRemoved && forming.old_history !== undefined);
+  const asksForHistory = $derived(areKeysRemoved && client.view?.history === null);
   const foundHistory = $derived(forming.old_history?.found ?? null);
   let enteredPath = $state<string | null>(null);
   let skipsHistory = $state(false);
-  /** Whether the history that the node found may have been copied while the old client was still signing. */
-  let isFoundStale = $state(false);
 
   /**
    * The path of the history. It defaults to the database that the node found, if Hearth can read it without an export.
    */
   const historyPath = $derived(
-    enteredPath ?? (foundHistory?.export === null && !isFoundStale ? foundHistory.path : ""),
+    enteredPath ?? (foundHistory?.export === null ? foundHistory.path : ""),
   );
   const lacksHistory = $derived(asksForHistory && !skipsHistory && historyPath.trim() === "");
 
@@ -78,10 +80,8 @@
     awaitedSeats.length === 0 && failedChecks.length === 0 && !forming.needs_keystores && !lacksHistory,
   );
 
-  // Ask for the removal again if the ceremony didn't start, because the user may have put the keys back in the old
-  // client.
-  $effect(() => {
-    if (!ready) removal = "due";
+  onMount(() => {
+    if (splitsOwnKeys) void client.check();
   });
 
   /** Marks this operator as ready if they aren't yet, and returns whether they now are. */
@@ -90,7 +90,7 @@
   }
 
   async function openRemoval(): Promise<void> {
-    if (await ensureReady()) removal = "shown";
+    if (await ensureReady()) showsRemoval = true;
   }
 
   async function startCeremony(): Promise<void> {
@@ -100,18 +100,24 @@
       : skipsHistory
         ? { without_history: true }
         : { history: historyPath.trim() };
-    await model.act("begin_ceremony", splitsOwnKeys ? { keys_removed: areKeysRemoved, ...historyChoice } : {});
+    await model.act("begin_ceremony", historyChoice);
+    // The node looks for the keys once more, and refuses if they're back.
+    if (splitsOwnKeys && model.error !== null) await client.check();
   }
 </script>
 
 <Card>
   <div class="stack">
-    <p>{!splitsOwnKeys ? t("readyCheck.text") : areKeysRemoved ? t("split.neverAgain") : t("split.keepRunning")}</p>
+    {#if areKeysRemoved}
+      <p>{t("oldClient.keepRunning")}</p>
+      <p>{t("split.neverAgain")}</p>
+    {:else}
+      <p>{splitsOwnKeys ? t("split.keepRunning") : t("readyCheck.text")}</p>
+    {/if}
     <p {id} role="status"><strong>{statusText}</strong></p>
     {#each failedHere(forming) as kind (kind)}
       {#if kind !== "reach"}<FixOwnCheck {kind} folder={forming.folder} />{/if}
     {/each}
-    {#if asksForHistory && isFoundStale}<p role="alert"><strong>{t("split.historyStale")}</strong></p>{/if}
     {#if asksForHistory}<OldHistory
         found={foundHistory}
         bind:path={() => historyPath, (path) => (enteredPath = path)}
@@ -134,26 +140,16 @@
         <Button kind="first" disabled={model.busy || !mayBegin} describedby={id} onclick={() => void startCeremony()}>
           {t("readyCheck.begin")}
         </Button>
-        {#if areKeysRemoved}
-          <Button kind="quiet" disabled={model.busy} onclick={() => void model.act("set_ready", { ready: false })}>
-            {t("readyCheck.notReady")}
-          </Button>
-        {/if}
       {/if}
     </div>
+    {#if !showsRemoval}
+      <PutBack {client} />
+      <ErrorCard error={client.error} />
+    {/if}
   </div>
 </Card>
-{#if removal === "shown"}
-  <RemoveKeys
-    pubkeys={forming.plan.split}
-    keys={forming.keys_to_remove}
-    after={t("split.remove.stop")}
-    onremoved={(isCopyStale) => {
-      isFoundStale = isCopyStale;
-      removal = "done";
-    }}
-    onclose={() => (removal = "due")}
-  />
+{#if showsRemoval}
+  <RemoveKeys {client} indexed={forming.keys_to_remove?.validators} onclose={() => (showsRemoval = false)} />
 {/if}
 
 <style>

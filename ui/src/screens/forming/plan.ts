@@ -1,7 +1,7 @@
 // Helpers for a cluster's plan (its seats, network, validators and addresses), and for parsing what users paste into
 // it.
 
-import { LIDO, type AddressShare, type ClusterPlan, type InviteReply, type SeatKind, type StakeToShare } from "$api";
+import { LIDO, type AddressShare, type ClusterPlan, type InviteReply, type SeatKind, type StakeToShare, type OldClientView } from "$api";
 
 import { INVITATION } from "../../lib/router";
 import type { PlannedSeat } from "../../model/frame.svelte";
@@ -36,8 +36,8 @@ export type PlanTerms = {
   shared?: StakeToShare | string | undefined;
   /** The public keys of the existing validators whose keys are split. */
   split?: string[];
-  /** Whether the fee recipient has no default, because the validators may belong to a staking pool. */
-  needsFeeRecipient?: boolean;
+  /** What the node has read from the validator client that runs them now. */
+  oldClient?: OldClientView | null;
   /** The numbers of the seats for operators who run Charon. */
   charonSeats?: readonly number[];
 };

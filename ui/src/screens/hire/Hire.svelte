@@ -7,16 +7,19 @@
   import { t } from "../../lib/messages";
   import { HIRE_QUESTIONS, href, type HireRoute, type Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import { SsvDirectory } from "../../model/ssv-directory.svelte";
   import { followSsv } from "../../model/ssv.svelte";
   import { addressIn } from "../forming/plan";
+  import { isEmpty } from "../old-client/old-client.svelte";
   import Back from "../setup/Back.svelte";
   import Question from "../setup/Question.svelte";
   import { SsvPlan } from "../ssv/plan.svelte";
   import ServerFields from "../ssv/ServerFields.svelte";
   import TaskStatus from "../ssv/TaskStatus.svelte";
   import ExistingKeys from "./ExistingKeys.svelte";
+  import FromCluster from "./FromCluster.svelte";
   import KeystoreFields from "./KeystoreFields.svelte";
   import NewValidators from "./NewValidators.svelte";
   import Operators from "./Operators.svelte";
@@ -61,7 +64,7 @@
     if (!hasChain && plan.terms.nonce === null) return t("ssv.needsNonce");
 
     if (way === "split") {
-      if (keystores.trim() === "") return t("ssv.needsKeystores");
+      if (isEmpty({ folder: keystores, files: plan.files })) return t("ssv.needsKeystores");
       return listIn(named).length === 0 ? t("ssv.needsNamed") : null;
     }
 
@@ -88,18 +91,58 @@
     wasMakingShares = model.progressOf("make") !== null;
     if (wasMakingShares) plan.input.registered = "";
   });
+
+  const validatorQuery = new Query(app.backend, "stake");
+  let isOpening = $state(false);
+
+  /** Resolves the named validators to public keys. Empty means all, and `null` that the node can't find one. */
+  async function namedKeys(): Promise<string[] | null> {
+    const named = listIn(plan.input.named.toLowerCase());
+    if (named.join() === t("ssv.named.all")) return [];
+
+    const pubkeys: string[] = [];
+    for (const validator of named) {
+      // A public key isn't looked up, because a validator without a deposit isn't on the chain.
+      if (/^0x[0-9a-f]{96}$/.test(validator)) {
+        pubkeys.push(validator);
+        continue;
+      }
+      await validatorQuery.ask({ validator });
+      if (validatorQuery.answer.kind !== "done") return null;
+      pubkeys.push(validatorQuery.answer.reply.pubkey);
+    }
+    return [...new Set(pubkeys)];
+  }
+
+  async function next(): Promise<void> {
+    if (question === "operators" || way === "create") {
+      app.router.go({ ...route, question: question === "operators" ? "keys" : "shares" });
+      return;
+    }
+
+    const validators = await namedKeys();
+    if (validators === null) return;
+    const { files, password } = plan;
+    await model.openKeystores({ folder: plan.input.keystores.trim(), files, password, validators });
+    isOpening = model.error === null;
+  }
+
+  // Go on once the node has opened the keystores.
+  $effect(() => {
+    if (!isOpening || !model.isIdle) return;
+    isOpening = false;
+    if (model.failureOf("make") === null) app.router.go({ ...route, question: "shares" });
+  });
 </script>
 
-{#snippet nextButton(to: HireRoute["question"])}
+{#snippet nextButton()}
   <div class="row">
     <Button
       submits
       kind="first"
-      disabled={missing !== null}
+      disabled={missing !== null || isOpening || validatorQuery.busy}
       describedby={id}
-      onclick={() => {
-        app.router.go({ ...route, question: to });
-      }}
+      onclick={() => void next()}
     >
       {t("setup.next")}
     </Button>
@@ -111,7 +154,7 @@
   <ErrorCard error={model.error} onretry={() => void model.refresh()} />
   {#if question !== "operators"}<TaskStatus {model} task="make" />{/if}
   {#if question === "operators"}
-    <Operators {plan} {model} {settings}>{@render nextButton("keys")}</Operators>
+    <Operators {plan} {model} {settings}>{@render nextButton()}</Operators>
   {:else if question === "keys"}
     <Form>
       {#if way === "split"}<KeystoreFields {plan} />{/if}
@@ -133,12 +176,16 @@
         />
         <ServerFields {plan} {directory} operators={plan.chosen} />
       {/if}
-      <div class="sticks">{@render nextButton("shares")}</div>
+      <ErrorCard error={validatorQuery.error} />
+      <div class="sticks">{@render nextButton()}</div>
     </Form>
-  {:else if way === "split"}
-    <ExistingKeys {plan} {model} {hasChain} missingBefore={missing} />
-  {:else}
+    {#if way === "split"}<FromCluster />{/if}
+  {:else if way === "create"}
     <NewValidators {plan} {model} {hasChain} missingBefore={missing} />
+  {:else if model.reply?.opened}
+    <ExistingKeys {plan} {model} opened={model.reply.opened} {hasChain} missingBefore={missing} />
+  {:else if model.isIdle}
+    <p>{t("ssv.existing.closed")}</p>
   {/if}
 
   <p class="row">

@@ -1,20 +1,14 @@
 <script lang="ts">
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
+  import KeystoreSourceField from "../old-client/KeystoreSourceField.svelte";
   import type { SsvPlan } from "../ssv/plan.svelte";
 
-  /** The fields for splitting existing validators: the keystore folder, which validators, and the password. */
+  /** The fields for splitting existing validators: their keystores, which validators, and the password. */
   let { plan }: { plan: SsvPlan } = $props();
 </script>
 
-<TextField
-  required
-  mono
-  choose={{ what: "folder" }}
-  label={t("ssv.keystores")}
-  hint={t("ssv.keystoresHint")}
-  bind:value={plan.input.keystores}
-/>
+<KeystoreSourceField label={t("ssv.keystores")} bind:folder={plan.input.keystores} bind:files={plan.files} />
 <TextField
   required
   mono
@@ -22,4 +16,9 @@
   hint={t("ssv.namedHint", { all: t("ssv.named.all") })}
   bind:value={plan.input.named}
 />
-<TextField kind="password" label={t("ssv.password")} hint={t("ssv.passwordHint")} bind:value={plan.password} />
+<TextField
+  kind="password"
+  label={t("ssv.password")}
+  hint={plan.files.length === 0 ? t("ssv.passwordHint") : null}
+  bind:value={plan.password}
+/>

@@ -6,11 +6,14 @@
   import Form from "../../components/Form.svelte";
   import TextField from "../../components/TextField.svelte";
   import { short } from "../../lib/format";
+  import { textIn } from "../../lib/input";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { followSsv } from "../../model/ssv.svelte";
   import type { Waiting } from "../../model/waits";
+  import type { Begun } from "../fees/change";
+  import ChangeDialog from "../fees/ChangeDialog.svelte";
   import Question from "../setup/Question.svelte";
   import BalanceDays from "../ssv/BalanceDays.svelte";
   import NetworkField from "../ssv/NetworkField.svelte";
@@ -20,6 +23,7 @@
   import Wait from "../stake/Wait.svelte";
   import WalletError from "../stake/WalletError.svelte";
   import Warnings from "../stake/Warnings.svelte";
+  import AccountFees from "./AccountFees.svelte";
   import { hiredSeats } from "./seats";
   import Shares from "./Shares.svelte";
   import SsvDeposit from "./SsvDeposit.svelte";
@@ -53,10 +57,16 @@
   /** A check only lists validators that still have to be registered. */
   const isRegistered = $derived(checked?.shares.validators.length === 0);
   const warnings = $derived.by(() => {
-    if (checked === null || isRegistered) return [];
-    if (chain === null) return [t("ssv.notOnChain"), checked.warning ?? []].flat();
+    if (chain === null) return [];
     return chain.lacks_ether ? [t("ssv.lacksEther"), ...chain.warnings] : chain.warnings;
   });
+
+  /** The fee recipient that the user has typed, which only applies to the validators of one file. */
+  let typedFees = $state.raw<{ file: string; address: string } | null>(null);
+  const fees = $derived(typedFees?.file === file ? typedFees.address : (made?.fee_recipient ?? ""));
+  const refusedFees = $derived(model.failureOf("check")?.fee_recipient ?? null);
+  /** The change of the account's fee recipient, while its dialog is open. */
+  let feesChange = $state.raw<Begun | null>(null);
 
   const typedStake = $derived(plan.input.stake.trim());
   /** The stake per validator in ETH. `null` unless it's a whole number from 32 to 2,048. */
@@ -72,7 +82,7 @@
   async function checkFile(): Promise<void> {
     showsWalletDialog = false;
     const coverage = { days: Number(plan.input.days), stake_eth: stakeEth };
-    await model.start(plan.network, { kind: "check", file: file.trim(), coverage });
+    await model.start(plan.network, { kind: "check", file: file.trim(), coverage, fee_recipient: textIn(fees) });
   }
 
   async function checkAndOpenWallet(): Promise<void> {
@@ -112,7 +122,7 @@
   <Card quiet={isRegistered}>
     {#if sent !== null}
       <Wait {...sent}>{#snippet late()}<WalletError onclick={() => (sent = null)} />{/snippet}</Wait>
-      <ErrorCard error={model.failureOf("check")?.error ?? null} />
+      <ErrorCard error={refusedFees === null ? (model.failureOf("check")?.error ?? null) : null} />
     {:else}
       <Form>
         <TextField
@@ -127,6 +137,14 @@
           bind:days={() => plan.input.days, setDays}
           amount={chain?.days === Number(plan.input.days) ? `${chain.value} ETH` : undefined}
         />
+        {#if refusedFees !== null}
+          {const subject = $derived(refusedFees.account)}
+          <AccountFees
+            account={refusedFees}
+            bind:fees={() => fees, (address) => (typedFees = { file, address })}
+            onchange={(address) => (feesChange = { subject, operators: [], change: { kind: "fee_recipient", address } })}
+          />
+        {/if}
         {#if checked !== null && checked.remaining > 0}<p>{count("ssv.remaining", checked.remaining)}</p>{/if}
         <div class="row">
           <Button
@@ -179,6 +197,18 @@
       {t("hire.registers", { file: checked.file, keys, operators: checked.shares.operators.join(", ") })}
     </p>
     {#if chain.stake !== null}<p class="small muted">{t("ssv.assumedStake")}: {chain.stake}</p>{/if}
-    {#if !made?.ceremony}<Warnings warnings={[t("ssv.register.stopped")]} />{/if}
   </TransactionDialog>
+{:else if feesChange !== null}
+  <ChangeDialog
+    begun={feesChange}
+    network={plan.network}
+    {model}
+    onsent={(wait) => {
+      // The wait ends with the first check that passes.
+      firstUnregistered = undefined;
+      sent = wait;
+      feesChange = null;
+    }}
+    onclose={() => (feesChange = null)}
+  />
 {/if}

@@ -27,7 +27,6 @@
   });
 </script>
 
-<p><strong>{t("ssv.register.stopped")}</strong></p>
 <ol class="stack">
   <li>
     {t("ssv.register.open")}

@@ -27,8 +27,6 @@ const EMPTY = {
   keystores: "",
   /** The existing validators to split, as indexes or public keys. */
   named: "",
-  /** Where the existing validators last ran: "ssv" or "elsewhere". */
-  ran: "elsewhere",
   /** The path of the existing validators' signing history. */
   history: "",
   /** Where to save the key shares of existing validators. */
@@ -48,6 +46,8 @@ export class SsvPlan {
   input = $state({ ...EMPTY });
   /** The keystores' password, which is never saved. */
   password = $state("");
+  /** The keystores to send to a server. They aren't saved, because the app only sends what was chosen in its dialog. */
+  files = $state.raw<string[]>([]);
   readonly #app: App;
   readonly #servers = $derived(textsIn(this.input.servers));
   readonly chosen = $derived(numbersIn(this.input.operators));
