@@ -365,15 +365,8 @@ fn whole_keys_are_opened_by_a_child_without_a_network() {
         &program,
         &format!("#!/bin/sh\necho $$ > \"$0.pid\"\nexec '{}' \"$@\"\n", hearth().display()),
     );
-    let (splitter, opened) = KeySplitter::open(
-        Some(&program),
-        &keys,
-        &[],
-        None,
-        &folder.path().join("shares.json"),
-        &mut |_, _| true,
-    )
-    .expect("it opens");
+    let (splitter, opened) =
+        KeySplitter::open(Some(&program), &keys, &[], None, &mut |_, _| true).expect("it opens");
     let child = std::fs::read_to_string(folder.path().join("program.pid")).expect("it has started");
     assert_eq!(
         (opened.validators.len(), filters(child.trim().parse().expect("a number"))),

@@ -35,6 +35,32 @@ pub(crate) fn is_detected() -> bool {
         || std::process::id() == 1
 }
 
+/// Refuses if the state directory is an anonymous volume. `docker run --rm` deletes that, and with
+/// it the key that opens any new key shares.
+pub(crate) fn require_lasting_state() -> anyhow::Result<()> {
+    let state = state_folder();
+    let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+    ensure!(
+        !is_anonymous_volume(&mounts, &state),
+        "{state} is an anonymous volume, so the key that opens the new key shares would be lost with \
+         this container. Give it a name, as in `-v hearth-state:{state}`, and use that volume for the \
+         node too",
+        state = state.display()
+    );
+    Ok(())
+}
+
+/// Docker and Podman name an anonymous volume with 64 hex digits.
+fn is_anonymous_volume(mountinfo: &str, folder: &Path) -> bool {
+    mountinfo.lines().any(|line| {
+        let mut fields = line.split(' ').skip(3);
+        let (Some(source), Some(target)) = (fields.next(), fields.next()) else { return false };
+        let name = source.strip_suffix("/_data").and_then(|volume| volume.rsplit('/').next());
+        Path::new(target) == folder
+            && name.is_some_and(|it| it.len() == 64 && it.bytes().all(|c| c.is_ascii_hexdigit()))
+    })
+}
+
 /// Whether a process in this container keeps the node in `folder`, running or stopped.
 pub(crate) fn has_keeper(folder: &Path) -> bool {
     File::open(request_path(folder))
@@ -181,6 +207,17 @@ fn request_path(folder: &Path) -> PathBuf {
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_an_anonymous_volume_is_lost_with_its_container() {
+        let is_anonymous = |name: &str, target: &str| {
+            let line = format!("9 1 8:1 /var/lib/docker/volumes/{name}/_data {target} rw - ext4");
+            is_anonymous_volume(&line, Path::new("/state"))
+        };
+        assert!(is_anonymous(&"3f".repeat(32), "/state"));
+        assert!(!is_anonymous("hearth_state", "/state"));
+        assert!(!is_anonymous(&"3f".repeat(32), "/data"));
+    }
 
     #[test]
     fn swap_keeps_the_old_key_shares_apart_and_brings_the_other_clusters_along() {

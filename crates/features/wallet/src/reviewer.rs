@@ -114,7 +114,13 @@ impl Reviewer {
                 *lock(&self.last_ssv_order) = order;
                 self.review_tasks(&command.send(node).await?)
             }
-            (Request::Ssv(_) | Request::SsvStop(_) | Request::SsvFollow(_), _) => {
+            (
+                Request::Ssv(_)
+                | Request::SsvStop(_)
+                | Request::SsvFollow(_)
+                | Request::SsvOpenKeystores(_),
+                _,
+            ) => {
                 self.review_tasks(&command.send(node).await?)
             }
             _ => self.review_and_remember(command.send(node).await?, &order),
@@ -147,7 +153,8 @@ impl Reviewer {
                 // Show a refusal as a failed task, so that the rest of the reply still arrives.
                 Err(error) => {
                     let task = SsvTaskKind::Watch;
-                    reply.failed = Some(SsvFailure { task, error, retry_ms: None });
+                    reply.failed =
+                        Some(SsvFailure { task, error, retry_ms: None, fee_recipient: None });
                 }
             },
         }

@@ -122,7 +122,16 @@ impl ApiHandler {
         };
         let stake = Arc::clone(&node.stake);
 
+        let ssv = Arc::new(SsvTasks::new(
+            node.base.path(),
+            node.settings().clone(),
+            Arc::clone(&node.base.installation),
+            node.base.signer.binary.clone(),
+            node.setup.forming.old_clients().clone(),
+        ));
+
         let forming = FormingHandler {
+            ssv: Arc::clone(&ssv),
             publisher: node.publisher(),
             clusters: node.clusters.clone(),
             forming: node.setup.forming.clone(),
@@ -133,12 +142,7 @@ impl ApiHandler {
 
         let committees = CommitteeHandler {
             wake_account_watch: Arc::clone(&node.ssv.wake_account_watch),
-            ssv: SsvTasks::new(
-                node.base.path(),
-                node.settings().clone(),
-                Arc::clone(&node.base.installation),
-                node.base.signer.binary.clone(),
-            ),
+            ssv,
             committee: Arc::clone(&node.ssv.committee),
         };
 

@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const API_VERSION = 28;
+export const API_VERSION = 29;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -136,7 +136,7 @@ export type Commands = {
   change_shared: { request: ChangeSharedRequest; reply: SharedStakeView; acts: true };
   find_keystores: { request: FindKeystoresRequest; reply: FindKeystoresReply; acts: true };
   open_keystores: { request: OpenKeystoresRequest; reply: OpenKeystoresReply; acts: true };
-  remaining_keys: { request: RemainingKeysRequest; reply: RemainingKeys; acts: true };
+  old_client: { request: OldClientRequest; reply: OldClientReply; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
   plan_cluster: { request: PlanClusterRequest; reply: FormingReply; acts: true };
   plan_change: { request: PlanChangeRequest; reply: FormingReply; acts: true };
@@ -158,6 +158,7 @@ export type Commands = {
   committee: { request: CommitteeRequest; reply: CommitteeReply; acts: true };
   ssv: { request: SsvRequest; reply: SsvReply; acts: true };
   ssv_start: { request: SsvStartRequest; reply: SsvReply; acts: true };
+  ssv_open_keystores: { request: SsvKeystoresRequest; reply: SsvReply; acts: true };
   ssv_directory: { request: SsvDirectoryRequest; reply: SsvDirectoryReply; acts: true };
   ssv_stop: { request: SsvStopRequest; reply: SsvReply; acts: true };
   ssv_follow: { request: SsvFollowRequest; reply: SsvReply; acts: true };
@@ -665,12 +666,11 @@ export type BeaconView = {
   forks_ms?: Array<number>, };
 
 export type BeginCeremonyRequest = {
-  /** For a split: whether the old validator client can no longer sign with these keys. */
-  keys_removed?: boolean,
-  /** For a split: the path of that client's signing history. Defaults to the one next to the
- * keystores, if it can be read without an export. */
+  /** For a split whose old validator client hasn't returned a signing history through its
+ * Keymanager API: the path of that history. Defaults to the one next to the keystores, if it
+ * can be read without an export. */
   history?: string,
-  /** For a split: whether to leave out the history next to the keystores. */
+  /** For a split: whether to go on without any such file. */
   without_history?: boolean, };
 
 export type BudgetStatus = {
@@ -777,6 +777,9 @@ export type ChangeSettingsRequest = {
  * string removes it. A redacted address, as shown in [`NodeSettings`], stands for the stored
  * address with its secrets. */
   execution_client?: string,
+  /** The URL of another execution client, which scans SSV Network's event logs instead. It has
+ * the same form as `execution_client`, and takes effect at once. */
+  log_client?: string,
   /** Whether the node checks for Hearth updates automatically. Takes effect at once. */
   check_updates?: boolean,
   /** Whether updates include preview releases. Takes effect at once. */
@@ -2221,6 +2224,12 @@ export type FoundBeacon = {
   /** An execution client on the same chain that the search found next to it. */
   execution_client?: string, };
 
+export type FoundClient = {
+  /** The client that the token file belongs to, or else all clients that use this port. */
+  program: string, address: string,
+  /** The client's token file, if it's in the usual place. */
+  token_file: string | null, };
+
 export type FoundHistory = {
   /** Name of the client. */
   program: string,
@@ -2426,8 +2435,8 @@ export type KeysRequest = {
   cluster: string | null, };
 
 export type KeysToRemove = {
-  /** The folder from which the node opened the keystores. */
-  folder: string,
+  /** The folder from which the node opened the keystores. `None` if the app sent them. */
+  folder: string | null,
   /** The validators whose index a beacon node reported when the keystores were opened. The
  * cluster definition has the public keys of all validators. */
   validators: Array<SplitValidator>, };
@@ -2789,6 +2798,8 @@ export type NodeSettings = {
   obol_api: string | null,
   /** URL of an execution client without its secrets, if there is one. */
   execution_client: string | null,
+  /** URL of the execution client that scans SSV Network instead, without its secrets. */
+  log_client: string | null,
   /** The address at which this node's SSV operator takes part in key ceremonies (DKG), if it
  * does. */
   ssv_ceremonies: string | null,
@@ -2868,6 +2879,49 @@ export type OfflineTogether = {
   /** The finding as a sentence. */
   sentence: string, };
 
+export type OldClientAccess = {
+  /** The only address that the token is sent to. */
+  address: string,
+  /** The file with the token, on the node's computer. */
+  token_file: string | null,
+  /** The token itself, which is used instead of a file. It's never saved. */
+  token: Secret | null, };
+
+export type OldClientReply = { client: OldClientView,
+  /** The clients that `find` has found. */
+  found: Array<FoundClient>,
+  /** Set by `find`: how to turn the Keymanager API on. */
+  how_to_enable: string | null,
+  /** Set by `check_blocks` and `delete`: why the keys can't be deleted yet. Try again later. */
+  block_ahead: string | null,
+  /** Set by `write_copy`: where the copy is. */
+  path: string | null, };
+
+export type OldClientRequest = { validators: Array<string>, } & ({ "action": "find" } | { "action": "connect", access: OldClientAccess, } | { "action": "write_copy", folder: string, password: Secret, } | { "action": "reopen_copy", folder: string, files: Array<string>, password: Secret, } | { "action": "check_blocks" } | { "action": "delete" } | { "action": "client_stopped" } | { "action": "state_gone" } | { "action": "check" } | { "action": "put_back", folder: string, files: Array<string>, password: Secret, });
+
+export type OldClientView = { step: RemovalStep,
+  /** Sentences that say why the keys don't count as removed yet, and what to do next. */
+  obstacle: string | null,
+  /** The address of the Keymanager API, once the owner has confirmed it. */
+  address: string | null,
+  /** Whether the owner has to provide the token again. */
+  needs_token: boolean,
+  /** The old client's fee recipient, with checksum. If it has none, or the validators have
+ * different ones, this is `None` and the owner has to be asked. */
+  fee_recipient: string | null,
+  /** The old client's graffiti, if it's the same for all of the validators. */
+  graffiti: string | null,
+  /** The folder from which the encrypted copy of the keys was last reopened. */
+  copy: string | null,
+  /** Whether the copy has been reopened in this session, which deleting the keys requires. */
+  has_copy: boolean,
+  /** The folder with the signing history that the client returned when it deleted the keys. */
+  history: string | null,
+  /** Whether the owner has stated in this session that the old client no longer exists. */
+  is_stated_gone: boolean,
+  /** Whether the keys can be imported into the old client again. */
+  can_put_back: boolean, };
+
 export type OldHistoryView = {
   /** The signing history that was found next to the opened keystores. */
   found: FoundHistory | null,
@@ -2913,15 +2967,15 @@ export type OpenKeystoresReply = {
   /** A sentence for each validator that can't be split, and for each unused file that may contain
  * a key. */
   left_out: Array<string>,
-  /** Sentences about a risk of the split, or about a check that the node could not make. */
-  warning?: string,
-  /** Whether the validators may belong to a staking pool. The user must then enter the fee
- * recipient, instead of getting a default. `warning` explains why. */
-  needs_fee_recipient?: boolean, };
+  /** Sentences about a risk of the split. */
+  warning?: string, };
 
 export type OpenKeystoresRequest = {
   /** Folder with the keystores, and possibly their passwords. */
   folder: string,
+  /** Keystores on the app's computer, if the node runs on a server. The app sends these, and sets
+ * `folder` to their place on the server, which only exists during the request. */
+  files: Array<string>,
   /** Password to try besides those in the folder. */
   password: Secret | null,
   /** Validator whose withdrawal address the cluster gets. Default: the first one that can be
@@ -3273,7 +3327,8 @@ export type PlanClusterRequest = {
   validators: number,
   /** Address for stakes and rewards, with checksum. */
   withdrawal_address: string,
-  /** Address for the fees of blocks, with checksum. */
+  /** Address for the fees of blocks, with checksum. For a split, it must be the old validator
+ * client's, or one that the owner has entered. */
   fee_recipient: string,
   /** Whether rewards are added to the stake. */
   compounding: boolean,
@@ -3540,16 +3595,7 @@ export type ReleaseView = { version: string,
   /** Web page of an unsigned release. The node knows only its version, and doesn't install it. */
   page?: string, };
 
-export type RemainingKeys = {
-  /** The keystores and client settings that still have one of the validators. */
-  files: Array<string>,
-  /** A message for each place that couldn't be checked. */
-  unchecked: Array<string>, };
-
-export type RemainingKeysRequest = {
-  /** The folder from which the keystores were opened. The clients' default folders are always
- * searched as well. */
-  folder: string, validators: Array<string>, };
+export type RemovalStep = "in_client" | "stop_client" | "start_client" | "removed";
 
 export type RemoveChannelRequest = {
   /** Number of the channel. */
@@ -3880,7 +3926,7 @@ export type SharedConfirmations = {
   wallet: string | null,
   /** The position of the member who asked for the replacement. The new wallet gets their share. */
   replaced: number | null,
-  /** Whether the member has checked a payment or a stake that the node cannot explain. */
+  /** Whether the member has checked a payment, a stake or amounts that the node cannot explain. */
   doubt: boolean, };
 
 export type SharedIntent = { "kind": "deposit" } | { "kind": "refund",
@@ -3892,9 +3938,13 @@ export type SharedIntent = { "kind": "deposit" } | { "kind": "refund",
   reserved: Array<number>, } | { "kind": "payout",
   /** Positions whose amounts go to their reserves. The node adds those whose wallets reject
  * ETH. */
+  reserved: Array<number>, } | { "kind": "settlement",
+  /** What each member gets. A member who isn't listed gets nothing. */
+  amounts: Array<SharedAssignment>,
+  /** Positions whose amounts go to their reserves, as in `Payout`. */
   reserved: Array<number>, } | { "kind": "force_exit" } | { "kind": "replace_wallet", position: number, wallet: string, } | { "kind": "release", position: number, } | { "kind": "cancel" };
 
-export type SharedKind = "trial" | "create" | "pay" | "deposit" | "refund" | "refund_excess" | "payout" | "force_exit" | "replace_wallet" | "release" | "cancel";
+export type SharedKind = "trial" | "create" | "pay" | "deposit" | "refund" | "refund_excess" | "payout" | "settlement" | "force_exit" | "replace_wallet" | "release" | "cancel";
 
 export type SharedMember = { position: number,
   /** The wallet that this node has confirmed. */
@@ -4197,12 +4247,8 @@ export type SsvChecked = { file: string,
   shares: SsvShares,
   /** Number of validators that need another registration afterwards. */
   remaining: number,
-  /** Values from the chain. `None`: there is no execution client, so only the file itself was
- * checked. */
-  chain: SsvTransaction | null,
-  /** Says which part of the doppelganger check couldn't be done. Only used without `chain`, which
- * has its own warnings. */
-  warning?: string, };
+  /** Values from the chain. `None` if all validators are registered. */
+  chain: SsvTransaction | null, };
 
 export type SsvCluster = {
   /** Account that registered the validators. */
@@ -4271,27 +4317,29 @@ export type SsvDuties = { pubkey: string,
 
 export type SsvFailure = { task: SsvTaskKind, error: UiError,
   /** Time from which another attempt can succeed, if only waiting helps. */
-  retry_ms: number | null, };
+  retry_ms: number | null,
+  /** Set if the task failed because of the account's fee recipient. */
+  fee_recipient: SsvFeeRecipient | null, };
+
+export type SsvFeeRecipient = { account: string,
+  /** The address that the account pays now. */
+  current: string,
+  /** How many validators the account has registered already. */
+  validators: number,
+  /** The other address that the owner has named, if any. */
+  confirmed: string | null, };
 
 export type SsvFollowRequest = { account: string, };
 
-export type SsvKeys = {
-  /** Folder with the keystores, on the node's computer. */
-  keystores: string,
-  /** Validators to split. Default: all of the folder. */
-  validators?: Array<string>,
-  /** The keystores' password. Empty: it is in text files next to them. */
-  password: string,
-  /** The signing history (EIP-3076) from the client that ran the validators. Not needed if they
- * never signed. */
-  history: string | null,
-  /** Whether SSV operators ran the validators until the owner removed them. Those operators keep
- * the signing history, so there's no file. Defaults to false. */
-  ran_in_ssv_network?: boolean,
-  /** Path of the new file with the key shares. */
-  file: string,
-  /** Whether the owner has permanently stopped every other client that signs for the validators. */
-  confirmed: boolean, };
+export type SsvKeystoresRequest = {
+  /** Folder with the keystores, and possibly their passwords. */
+  folder: string,
+  /** Instead of a folder: keystores on the app's computer, which the app sends to a server. */
+  files: Array<string>,
+  /** Password to try besides those in the folder. */
+  password: Secret | null,
+  /** Validators to split. Empty: all of the folder. */
+  validators: Array<string>, };
 
 export type SsvKnownPart = {
   /** Number of the operator. */
@@ -4324,8 +4372,16 @@ export type SsvMade = {
   ceremony: SsvCeremonyFiles | null,
   /** Owner, operators and validators. */
   shares: SsvShares,
-  /** Warnings for the owner, such as keystores that were not used. */
+  /** After a split: the fee recipient that the owner has confirmed. */
+  fee_recipient: string | null,
+  /** Warnings for the owner. */
   warnings: Array<string>, };
+
+export type SsvOpened = { validators: Array<string>,
+  /** Warnings for the owner, such as keystores that were not used. */
+  warnings: Array<string>,
+  /** The fee recipient that the owner has confirmed. `None` until the split is planned. */
+  fee_recipient: string | null, };
 
 export type SsvOperator = { number: number,
   /** Name that it claims in the directory. */
@@ -4453,6 +4509,8 @@ export type SsvReply = {
   failed: SsvFailure | null,
   /** Operators from the latest search. */
   operators: SsvOperators | null,
+  /** Keystores that are waiting for their split. */
+  opened: SsvOpened | null,
   /** Latest key shares. */
   made: SsvMade | null,
   /** Latest check before a registration. */
@@ -4505,13 +4563,23 @@ export type SsvTask = { "kind": "operators",
   /** Operators and owner. */
   registration: SsvTerms,
   /** The new validators. */
-  ceremony: SsvCeremony, } | { "kind": "split",
+  ceremony: SsvCeremony, } | { "kind": "plan_split",
   /** Operators and owner. */
-  registration: SsvTerms, keys: SsvKeys, } | { "kind": "check",
+  registration: SsvTerms,
+  /** The address that the owner has confirmed for the validators' fees. */
+  fee_recipient: string, } | { "kind": "split",
+  /** The old client's signing history (EIP-3076), on the node's computer. It's only needed if
+ * that client still exists, and hasn't returned one. */
+  history: string | null,
+  /** Path of the new file with the key shares. */
+  file: string, } | { "kind": "check",
   /** Path of the file, on the node's computer. */
   file: string,
   /** Time and stake that the balance must cover. */
-  coverage: SsvCoverage, } | { "kind": "watch",
+  coverage: SsvCoverage,
+  /** The address that the owner has confirmed for the validators' fees. Validators without a
+ * deposit need none. */
+  fee_recipient: string | null, } | { "kind": "watch",
   /** Public key of a validator, or the account that registered it. */
   subject: string, } | { "kind": "prepare",
   /** Public key of a validator, or an account for all its validators with these operators. */

@@ -90,10 +90,12 @@ pub use crate::slashing::{
     SlashingImportRequest, SlashingReply, SlashingRequest,
 };
 pub use crate::split::{
-    FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest,
-    RemainingKeys, RemainingKeysRequest,
+    FindKeystoresReply, FindKeystoresRequest, OldClientReply, OldClientRequest, OpenKeystoresReply,
+    OpenKeystoresRequest,
 };
-pub use crate::ssv::{SsvFollowRequest, SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+pub use crate::ssv::{
+    SsvFollowRequest, SsvKeystoresRequest, SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest,
+};
 pub use crate::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
 pub use crate::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
 pub use crate::stake::{
@@ -408,8 +410,8 @@ commands! {
         ACTS find_keystores: FindKeystores(FindKeystoresRequest) -> FindKeystoresReply;
         /// Opens keystores, so that a new cluster can split their keys.
         ACTS open_keystores: OpenKeystores(OpenKeystoresRequest) -> OpenKeystoresReply;
-        /// Looks for keys that should have been removed from the old validator client.
-        ACTS remaining_keys: RemainingKeys(RemainingKeysRequest) -> RemainingKeys;
+        /// Takes keys out of the old validator client, one step at a time.
+        ACTS old_client: OldClient(OldClientRequest) -> OldClientReply;
         /// Cluster that is being formed.
         ACTS forming: Forming(FormingRequest) -> FormingReply;
         /// Plans a cluster and creates its invitations.
@@ -457,6 +459,9 @@ commands! {
         /// Starts a task for SSV Network: choosing operators, making key shares, or watching
         /// validators.
         ACTS ssv_start: SsvStart(SsvStartRequest) -> SsvReply;
+        /// Starts the task that opens keystores, so that their keys can be split among SSV
+        /// operators.
+        ACTS ssv_open_keystores: SsvOpenKeystores(SsvKeystoresRequest) -> SsvReply;
         /// Searches the saved directory of SSV operators.
         ACTS ssv_directory: SsvDirectory(SsvDirectoryRequest) -> SsvDirectoryReply;
         /// Stops the current task for SSV Network.

@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::commands::{CommitteeRequest, Request, SsvOperatorRequest};
+use crate::split::OldClientAction;
 
 /// The largest file that can be transferred between the two computers.
 pub const MAX_FILE_BYTES: u64 = 256 << 20;
@@ -21,11 +22,30 @@ pub enum FileKind {
     OperatorKey,
     /// The node writes these to a directory, and they are transferred as one archive.
     CeremonyFiles,
+    /// The keystores to split. They're transferred as one archive, and the node reads a directory.
+    Keystores,
+    /// The encrypted copy of keys that are taken out of an old validator client.
+    KeyCopy,
+    /// An old validator client's signing history.
+    SigningHistory,
 }
 
 impl FileKind {
-    pub const ALL: [Self; 5] =
-        [Self::Backup, Self::Invitation, Self::Definition, Self::OperatorKey, Self::CeremonyFiles];
+    pub const ALL: [Self; 8] = [
+        Self::Backup,
+        Self::Invitation,
+        Self::Definition,
+        Self::OperatorKey,
+        Self::CeremonyFiles,
+        Self::Keystores,
+        Self::KeyCopy,
+        Self::SigningHistory,
+    ];
+
+    /// Whether the node writes a directory, which the app saves as one archive.
+    pub const fn is_saved_as_archive(self) -> bool {
+        matches!(self, Self::CeremonyFiles | Self::KeyCopy)
+    }
 
     /// Usual name of the file.
     pub const fn name(self) -> &'static str {
@@ -35,14 +55,17 @@ impl FileKind {
             Self::Definition => "cluster-definition.json",
             Self::OperatorKey => "ssv-operator.json",
             Self::CeremonyFiles => "ssv-validator.zip",
+            Self::Keystores => "keystores",
+            Self::KeyCopy => "hearth-key-copy.zip",
+            Self::SigningHistory => "signing-history.json",
         }
     }
 
     pub const fn max_bytes(self) -> u64 {
         match self {
-            Self::Backup => MAX_FILE_BYTES,
+            Self::Backup | Self::SigningHistory => MAX_FILE_BYTES,
             Self::Definition | Self::CeremonyFiles => 64 << 20,
-            Self::Invitation | Self::OperatorKey => 4 << 20,
+            Self::Invitation | Self::OperatorKey | Self::Keystores | Self::KeyCopy => 4 << 20,
         }
     }
 }
@@ -59,6 +82,9 @@ pub enum Paths {
     /// Like `FromApp` if the owner chose the file in a dialog. A path that they typed is on the
     /// node's computer.
     FromEither(&'static str, FileKind),
+    /// The field `files` lists keystores on the app's computer. The node reads them from the
+    /// directory in `folder`.
+    KeystoresFromApp,
     /// The node writes the file in this field, which belongs on the app's computer.
     ToApp(&'static str, FileKind),
 }
@@ -83,10 +109,12 @@ impl Request {
             Self::SsvOperator(request) => operator_request_paths(request),
             Self::Committee(request) => committee_request_paths(request),
 
-            Self::OpenKeystores(_)
-            | Self::RemainingKeys(_)
-            | Self::BeginCeremony(_)
-            | Self::MoveIn(_)
+            Self::OpenKeystores(request) => keystore_paths(&request.files),
+            Self::SsvOpenKeystores(request) => keystore_paths(&request.files),
+            Self::OldClient(request) => old_client_paths(&request.action),
+            Self::BeginCeremony(_) => Paths::FromEither("history", FileKind::SigningHistory),
+
+            Self::MoveIn(_)
             | Self::SlashingImport(_)
             | Self::SlashingExport(_)
             | Self::SsvStart(_)
@@ -185,6 +213,23 @@ impl Request {
     }
 }
 
+const fn keystore_paths(files_of_app: &[String]) -> Paths {
+    if files_of_app.is_empty() { Paths::OfNode } else { Paths::KeystoresFromApp }
+}
+
+fn old_client_paths(action: &OldClientAction) -> Paths {
+    use OldClientAction::{
+        Check, CheckBlocks, ClientStopped, Connect, Delete, Find, PutBack, ReopenCopy, StateGone,
+        WriteCopy,
+    };
+    match action {
+        Connect { .. } => Paths::OfNode,
+        WriteCopy { .. } => Paths::ToApp("folder", FileKind::KeyCopy),
+        ReopenCopy { files, .. } | PutBack { files, .. } => keystore_paths(files),
+        Find | CheckBlocks | Delete | ClientStopped | StateGone | Check => Paths::None,
+    }
+}
+
 const fn operator_request_paths(request: &SsvOperatorRequest) -> Paths {
     use SsvOperatorRequest::{Backup, BackupWithSettings, Create, Import, Prepare, TestBackup};
     match request {
@@ -240,6 +285,14 @@ mod tests {
             ("ssv_operator", json!({"action": "import", "file": "/a", "password": ""}), "from /a"),
             ("committee", json!({"action": "backup", "folder": "/a"}), "to /a"),
             ("move_in", json!({"path": "/a", "confirmed": true}), "OfNode"),
+            ("open_keystores", json!({"folder": "/a"}), "OfNode"),
+            ("open_keystores", json!({"files": ["/a"]}), "KeystoresFromApp"),
+            (
+                "old_client",
+                json!({"validators": [], "action": "write_copy", "folder": "/a", "password": ""}),
+                "to /a",
+            ),
+            ("begin_ceremony", json!({"history": "/a"}), "from /a"),
         ] {
             let found = match Request::read(Role::Window, command, request.clone()).unwrap().paths()
             {

@@ -65,6 +65,7 @@ impl CeremonyArguments {
         mut settings: Settings,
         timeout: Duration,
     ) -> anyhow::Result<CeremonyOptions> {
+        crate::container::require_lasting_state()?;
         if !self.p2p_tcp_address.is_empty() {
             settings.listen = items(&self.p2p_tcp_address);
         }

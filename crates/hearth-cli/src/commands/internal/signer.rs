@@ -35,12 +35,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 pub(crate) struct SplitterArguments {
     /// Directory with the keystores.
     keystores: PathBuf,
-    /// New file for the key shares.
-    output: PathBuf,
 }
 
 pub(crate) fn split(arguments: &SplitterArguments) -> anyhow::Result<ExitCode> {
-    run_splitter(&arguments.keystores, &arguments.output)?;
+    run_splitter(&arguments.keystores)?;
     Ok(ExitCode::SUCCESS)
 }
 
