@@ -301,12 +301,17 @@ impl CopyWatch {
         let installation = Arc::clone(&self.installation);
         let private = self.private_network();
         let url = execution_client.clone();
+        let own_client = self.settings.execution_client();
         let percent = Arc::clone(&self.percent);
         let began = Instant::now();
 
         let read = read_chain(move |continues: Progress<'_>| {
-            let source =
-                ChainSource { execution_client: &url, installation: &installation, private };
+            let source = ChainSource {
+                execution_client: &url,
+                own_client: own_client.as_deref(),
+                installation: &installation,
+                private,
+            };
             Copies::read_for(&owners, source, Pace::Node, &mut |done, total| {
                 if let Some(share) = done.saturating_mul(100).checked_div(total) {
                     percent.store(share, Ordering::Relaxed);

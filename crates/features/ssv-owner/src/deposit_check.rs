@@ -131,13 +131,18 @@ impl RegistrationCheck {
         let private = ssv.network.and_then(|network| ssv.network_on(network.chain_id));
         let installation = Arc::clone(&self.installation);
         let file = read.file.clone();
+        let own_client = self.settings.execution_client();
 
         let handle = self.settings.clone();
         // The outer `Result` is a failure to read or check the chain, and the inner one is the
         // verdict.
         let obstacle = read_chain(move |progress: Progress<'_>| {
-            let source =
-                ChainSource { execution_client: &url, installation: &installation, private };
+            let source = ChainSource {
+                execution_client: &url,
+                own_client: own_client.as_deref(),
+                installation: &installation,
+                private,
+            };
             match deposit_obstacle(&file, &path, source, progress)? {
                 Some(reason) => Ok(Err(Objection::Refuse(reason))),
                 None => {
@@ -226,8 +231,12 @@ mod tests {
         };
         let beacon_nodes = &[beacon::serve(&[], &[])];
         let register = || {
-            let source =
-                ChainSource { execution_client: &url, installation: &installation, private: None };
+            let source = ChainSource {
+                execution_client: &url,
+                own_client: Some(&url),
+                installation: &installation,
+                private: None,
+            };
             let order = RegistrationOrder {
                 file: &file,
                 path: Some(&path),

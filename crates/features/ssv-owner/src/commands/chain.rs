@@ -1,8 +1,9 @@
 //! Gives a command the current state of SSV's contract. The state is synced from an execution
 //! client, and saved for the next command.
 
+use std::fs::File;
 use std::ops::Deref;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use hearth_beacon::{BeaconError, block_on};
 use hearth_home::Installation;
@@ -22,6 +23,13 @@ use super::fee_recipient::{AccountFees, FeeRecipientRefusal};
 use super::stake::UnknownStake;
 use super::start_refusal::StartRefusal;
 
+/// This file in the installation's folder says that the saved state may hold a third party's events.
+const THIRD_PARTY_MARK: &str = "ssv-registry.third-party";
+/// The subfolder for a state that only the owner's own client adds to, once that mark exists.
+const OWN_SCAN: &str = "ssv-own-scan";
+/// The subfolder for a third party's events if the mark can't be written.
+const THIRD_PARTY_SCAN: &str = "ssv-third-party-scan";
+
 /// Why a command that reads the chain has failed.
 #[derive(Debug, Error)]
 #[error("{}", self.explain())]
@@ -36,6 +44,9 @@ pub enum ChainError {
     Refused(#[from] ContractRefusal),
     /// The public key of an operator is not usable.
     OperatorKey { operator: OperatorId, source: InvalidOperatorKey },
+    /// The owner's own execution client is missing or lacks old logs, and no other may supply the
+    /// operators' public keys.
+    NoOwnLogs,
     /// The registration would have no effect.
     #[error(transparent)]
     Problem(#[from] RegistrationProblem),
@@ -81,6 +92,9 @@ impl Explain for ChainError {
                 .explain()
                 .context(format!("the public key registered for operator {operator} is not usable"))
                 .and_remedy("Choose another one"),
+            Self::NoOwnLogs => {
+                Explanation::new(text!("ssv.ownKeys.cause"), text!("ssv.ownKeys.remedy"))
+            }
             Self::Problem(problem) => problem.explain(),
             Self::DepositNetwork(chain) => Explanation::new(
                 text!("payment.ssv.otherNetwork.cause", chain),
@@ -128,6 +142,9 @@ impl From<BeaconError> for ChainError {
 pub struct ChainSource<'a> {
     /// URL of an execution client.
     pub execution_client: &'a str,
+    /// URL of the owner's own execution client. Any other client is a third party, and never
+    /// supplies the operator keys that key shares are encrypted to.
+    pub own_client: Option<&'a str>,
     /// The installation whose folder holds the saved state.
     pub installation: &'a Installation,
     /// The network from the settings, for a chain that has no public SSV network.
@@ -164,6 +181,31 @@ impl Chain {
     ) -> Result<Self, RegistryError> {
         let mut reader = read_network(source, pace, progress).await?;
         reader.read_again(progress).await?;
+        Ok(Self(reader.into_chain()))
+    }
+
+    /// Like [`Self::open`], but every event is from the owner's own client, including the saved ones.
+    pub(super) async fn open_own(
+        source: ChainSource<'_>,
+        progress: Progress<'_>,
+    ) -> Result<Self, ChainError> {
+        let execution_client = source.own_client.ok_or(ChainError::NoOwnLogs)?;
+        let source = ChainSource { execution_client, ..source };
+        let explain = |error: RegistryError| {
+            if error.is_of_history() { ChainError::NoOwnLogs } else { error.into() }
+        };
+        let folder = source.installation.folder();
+        let is_unmarked = || matches!(folder.join(THIRD_PARTY_MARK).try_exists(), Ok(false));
+
+        if is_unmarked() {
+            let chain = Self::open(source, progress).await.map_err(explain)?;
+            // A third party's scan may have begun in the meantime.
+            if is_unmarked() {
+                return Ok(chain);
+            }
+        }
+        let mut reader = reader_in(&folder.join(OWN_SCAN), source, Pace::Command).await?;
+        reader.read(progress).await.map_err(explain)?;
         Ok(Self(reader.into_chain()))
     }
 
@@ -212,6 +254,26 @@ pub(super) async fn network_reader(
     pace: Pace,
 ) -> Result<Reader, RegistryError> {
     let folder = source.installation.folder();
+    if source.own_client != Some(source.execution_client) && mark_third_party(folder).is_err() {
+        return reader_in(&folder.join(THIRD_PARTY_SCAN), source, pace).await;
+    }
+    reader_in(folder, source, pace).await
+}
+
+fn mark_third_party(folder: &Path) -> std::io::Result<()> {
+    let mark = folder.join(THIRD_PARTY_MARK);
+    if mark.exists() {
+        return Ok(());
+    }
+    Installation::create_private_folder(Some(folder))?;
+    File::create(mark)?.sync_all()
+}
+
+async fn reader_in(
+    folder: &Path,
+    source: ChainSource<'_>,
+    pace: Pace,
+) -> Result<Reader, RegistryError> {
     let source = Source::detect(source.execution_client, source.private).await?;
     // If the folder cannot be made, the state is not saved.
     let _made = Installation::create_private_folder(Some(folder));

@@ -190,8 +190,12 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let installation = Installation::at(home.path().join("state"));
         let client = ssv_world::serve(&Arc::new(Mutex::new(Contract::new())));
-        let source =
-            ChainSource { execution_client: &client, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client: &client,
+            own_client: Some(&client),
+            installation: &installation,
+            private: None,
+        };
         let open = OpenCommittee { seats: 4, taken: &[OperatorId::new(12).unwrap()], known: &[] };
 
         // One operator differs in each row. The chain lacks 900 and 901.

@@ -127,7 +127,8 @@ pub fn operators(
     })
 }
 
-/// Public keys of these operators, and the next nonce of the owner.
+/// Public keys of these operators, and the next nonce of the owner. Key shares get encrypted to the
+/// keys, so those only come from the owner's own execution client.
 pub fn look_up(
     wanted: &[OperatorId],
     owner: &OwnerAddress,
@@ -135,7 +136,11 @@ pub fn look_up(
     progress: Progress<'_>,
 ) -> Result<(Vec<Operator>, OwnerNonce), ChainError> {
     block_on_chain_query(async {
-        let chain = Chain::open(source, progress).await?;
+        let chain = if wanted.is_empty() {
+            Chain::open(source, progress).await?
+        } else {
+            Chain::open_own(source, progress).await?
+        };
         let operator = |id: &OperatorId| -> Result<Operator, ChainError> {
             let known =
                 chain.state.operators().get(id).ok_or(RegistrationProblem::UnknownOperator(*id))?;

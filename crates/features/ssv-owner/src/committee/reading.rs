@@ -196,6 +196,7 @@ impl ChainReader {
     async fn survey(&self, client: String, query: Query, load: LoadQueue) -> ChainRead {
         let installation = Arc::clone(&self.host.installation);
         let beacon_nodes = self.host.node.settings.in_effect().beacon_nodes;
+        let own_client = self.host.node.settings.execution_client();
         let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
         let is_current = |read: &QueueRead| {
@@ -211,6 +212,7 @@ impl ChainReader {
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {
                 execution_client: &client,
+                own_client: own_client.as_deref(),
                 installation: &installation,
                 private: Some(query.network),
             };

@@ -19,6 +19,8 @@ pub(super) struct Worker {
     pub(super) network: SsvNetwork,
     /// Deliver key ceremony requests to the operators that have no server.
     pub(super) carriers: Carriers,
+    /// URL of the node's own execution client.
+    own_client: Option<String>,
     task: RunningTask,
 }
 
@@ -29,7 +31,8 @@ impl Worker {
         network: SsvNetwork,
         task: RunningTask,
     ) -> Self {
-        Self { resources, genesis, network, carriers: Carriers::new(), task }
+        let own_client = resources.settings.execution_client();
+        Self { resources, genesis, network, carriers: Carriers::new(), own_client, task }
     }
 
     /// Runs a task, and stores its result.
@@ -90,6 +93,7 @@ impl Worker {
     pub(super) fn source<'a>(&'a self, client: &'a str) -> ChainSource<'a> {
         ChainSource {
             execution_client: client,
+            own_client: self.own_client.as_deref(),
             installation: &self.resources.installation,
             private: Some(self.network),
         }

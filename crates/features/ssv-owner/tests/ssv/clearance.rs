@@ -280,7 +280,12 @@ impl World {
     }
 
     fn source(&self) -> ChainSource<'_> {
-        ChainSource { execution_client: &self.url, installation: &self.installation, private: None }
+        ChainSource {
+            execution_client: &self.url,
+            own_client: Some(&self.url),
+            installation: &self.installation,
+            private: None,
+        }
     }
 
     fn order<'a>(

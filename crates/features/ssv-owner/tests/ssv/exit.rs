@@ -27,8 +27,12 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
         |contract: &Contract, change: SsvChange, state: &str, progress: Progress<'_>| {
             let url = serve(&Arc::new(Mutex::new(contract.clone())));
             let installation = Installation::at(folder.path().join(state));
-            let source =
-                ChainSource { execution_client: &url, installation: &installation, private: None };
+            let source = ChainSource {
+                execution_client: &url,
+                own_client: Some(&url),
+                installation: &installation,
+                private: None,
+            };
             let subject = Subject::Validator(shares.validator());
             let order = ChangeOrder {
                 subject,
@@ -108,8 +112,12 @@ fn validator_exits_and_is_removed_after_an_unknown_fork() {
     for (change, beacon_nodes) in
         [(SsvChange::Exit, &found), (SsvChange::Remove, &found), (SsvChange::Remove, &vanished)]
     {
-        let source =
-            ChainSource { execution_client: &url, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client: &url,
+            own_client: Some(&url),
+            installation: &installation,
+            private: None,
+        };
         let order = ChangeOrder {
             subject: Subject::Validator(shares.validator()),
             operators: &[],

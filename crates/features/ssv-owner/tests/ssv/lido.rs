@@ -35,8 +35,12 @@ fn queued_lido_validator_blocks_another_fee_recipient() {
             home: folder.path(),
             on_wait: &|_, _| true,
         };
-        let source =
-            ChainSource { execution_client: &url, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client: &url,
+            own_client: Some(&url),
+            installation: &installation,
+            private: None,
+        };
         prepare_change(order, source, &mut |_, _| true).map_err(|error| error.to_string())
     };
 

@@ -53,7 +53,12 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let plan = |order: RegistrationOrder<'_>| {
         plan_registration(order, 180, source, &mut |_, _| true).unwrap().unwrap()
     };
@@ -115,7 +120,12 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let installation = Installation::at(folder.path().join("another state"));
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let low =
         plan_registration(entered(&first, 32), 180, source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&low.transaction).unwrap();
@@ -134,7 +144,12 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap();
     let runway = |report: &StatusReport| {
         report.clusters[0].funding.map(|(currency, funding)| {
@@ -199,7 +214,12 @@ fn new_operators_get_no_registration_while_the_old_ones_may_sign() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let keys = [hearth_crypto::SecretKey::generate(&mut rand::rng())];
     let old = ssv_world::split_these(folder.path(), "old", &keys, 0);
     let new = ssv_world::split_these(folder.path(), "new", &keys, 1);
@@ -237,7 +257,12 @@ fn file_that_would_be_ignored_is_not_registered() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let first = split(folder.path(), "a", (1, 0));
     let second = split(folder.path(), "b", (1, 0));
     let plan =
@@ -279,7 +304,12 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     let nothing = followed();
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
 
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let plan = plan_registration(entered(&file, 32), 60, source, &mut |_, _| true);
     contract.lock().unwrap().send(&plan.unwrap().unwrap().transaction).unwrap();
     contract.lock().unwrap().leave(IDS[3]);
@@ -354,7 +384,12 @@ fn unusable_execution_client_is_recognized() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let of = |execution_client: &str| {
-        let source = ChainSource { execution_client, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client,
+            own_client: Some(execution_client),
+            installation: &installation,
+            private: None,
+        };
         status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop)
     };
     of(&url).unwrap();
@@ -376,7 +411,12 @@ fn unusable_execution_client_is_recognized() {
         of("ftp://127.0.0.1").unwrap_err(),
         ChainError::Registry(RegistryError::Url(_))
     ));
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     contract.lock().unwrap().chain_id = 560_048;
     contract.lock().unwrap().age_ms = 0;
     let stopped = status(Subject::Owner(owner()), &[], source, &mut |_, _| false).unwrap_err();
@@ -384,7 +424,12 @@ fn unusable_execution_client_is_recognized() {
 
     contract.lock().unwrap().logs.clear();
     let installation = Installation::at(folder.path().join("another state"));
-    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let source = ChainSource {
+        execution_client: &url,
+        own_client: Some(&url),
+        installation: &installation,
+        private: None,
+    };
     let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
     assert!(matches!(pruned, ChainError::Registry(RegistryError::NoHistory)), "{pruned}");
 }
@@ -400,8 +445,12 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         let contract = Arc::new(Mutex::new(Contract::new()));
         let url = serve(&contract);
         let file = split(folder.path(), "keyshares.json", (2, 0));
-        let source =
-            ChainSource { execution_client: &url, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client: &url,
+            own_client: Some(&url),
+            installation: &installation,
+            private: None,
+        };
         let plan = plan_registration(entered(&file, 32), 60, source, &mut |_, _| true);
         {
             let mut contract = contract.lock().unwrap();
@@ -424,17 +473,58 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         }
 
         let installation = Installation::at(folder.path().join("another state"));
-        let source =
-            ChainSource { execution_client: &url, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client: &url,
+            own_client: Some(&url),
+            installation: &installation,
+            private: None,
+        };
         let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop);
         assert!(matches!(of_owner(), Err(ChainError::Registry(RegistryError::Gap(_)))), "{name}");
         contract.lock().unwrap().lost.clear();
         of_owner().unwrap();
         let installation = Installation::at(folder.path().join("a third state"));
         contract.lock().unwrap().pruned_before = u64::MAX;
-        let source =
-            ChainSource { execution_client: &url, installation: &installation, private: None };
+        let source = ChainSource {
+            execution_client: &url,
+            own_client: Some(&url),
+            installation: &installation,
+            private: None,
+        };
         let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
         assert!(matches!(pruned, ChainError::Registry(RegistryError::NoHistory)), "{pruned}");
     }
+}
+
+#[test]
+fn operator_keys_never_come_from_a_third_party_or_from_what_it_has_scanned() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let [own, provider] = [(); 2].map(|()| Arc::new(Mutex::new(Contract::new())));
+    let [own_url, provider_url] = [&own, &provider].map(serve);
+    let wanted = IDS.map(|id| hearth_ssv::OperatorId::new(id).unwrap());
+    let ask = |wanted: &[_], execution_client: &str, own_client: Option<&str>| {
+        let source = ChainSource {
+            execution_client,
+            own_client,
+            installation: &installation,
+            private: None,
+        };
+        look_up(wanted, &owner(), source, &mut |_, _| true).map(|(operators, _)| operators.len())
+    };
+
+    // The provider's scan is stored, and gives the nonce for keys that the owner has entered.
+    own.lock().unwrap().pruned_before = 1 + network().first_block;
+    assert_eq!(ask(&[], &provider_url, Some(&own_url)).unwrap(), 0);
+    assert_eq!(ask(&[], &own_url, Some(&own_url)).unwrap(), 0, "the own client continues it");
+    for (client, own_client) in
+        [(&provider_url, None), (&provider_url, Some(&*own_url)), (&own_url, Some(&*own_url))]
+    {
+        let refused = ask(&wanted, client, own_client);
+        assert!(matches!(refused, Err(ChainError::NoOwnLogs)), "{refused:?}");
+    }
+
+    let whole = serve(&Arc::new(Mutex::new(Contract::new())));
+    provider.lock().unwrap().failing = Some(("*", serde_json::json!({ "code": -32_603 })));
+    assert_eq!(ask(&wanted, &provider_url, Some(&whole)).unwrap(), IDS.len());
 }

@@ -73,7 +73,7 @@ pub(super) struct ChainArguments {
     ///
     /// The first command scans all of the network's event logs, which can take hours. Later
     /// commands pick up where it left off. Commands that require chain data default to your node's
-    /// log-client setting, or else its execution client.
+    /// log-client setting, or else its execution client. Operator keys never come from log-client.
     #[arg(long = "execution-client", alias = "execution-client-rpc-endpoint", value_name = "URL")]
     execution_client_rpc_endpoint: Option<String>,
 }
@@ -113,7 +113,11 @@ impl ChainArguments {
         let installation = installation();
         let private =
             settings.ssv.network.and_then(|network| settings.ssv.network_on(network.chain_id));
-        let source = ChainSource { execution_client, installation: &installation, private };
+        // The `log-client` stays a third party if it's named on the command line.
+        let given = self.url().filter(|url| settings.log_client.as_deref() != Some(url));
+        let own_client = given.or(settings.execution_client.as_deref());
+        let source =
+            ChainSource { execution_client, own_client, installation: &installation, private };
 
         let explained = Once::new();
         Ok(work_in_stages(READING, |bar| {
