@@ -208,6 +208,7 @@ impl Driver {
 
             self.run_infosync(tasks);
             self.poll_signing_gate(tasks);
+            self.release_held_checks()?;
             self.workflow.set_other_clients(self.peer_protocols.peer_info.has_other_programs());
             self.workflow
                 .set_short_form_readers(self.peer_protocols.peer_info.short_block_readers());
@@ -351,13 +352,7 @@ impl Driver {
                     }
                     inputs.extend(self.request_signing(request)?);
                 }
-                // The other operators take a decision as proof that the cluster may sign. So while
-                // the signing gate is closed, we leave the slashing check unanswered, which keeps
-                // this node from voting for the proposal with a PREPARE.
-                Output::Check(request) if !self.may_sign(request.duty) => {}
-                Output::Check(request) => {
-                    sign::check_queued(self.signing_thread.request_slashing_check(request))?
-                }
+                Output::Check(request) => self.check_when_open(request)?,
                 Output::Combine(combination) => self.spawn_combination(combination, tasks),
                 Output::StorePeerSignatures(seen) => self.store_peer_signatures(seen, tasks),
                 Output::StoreExits(from, set) => {

@@ -7,21 +7,26 @@
 //! our validators), and tells the node's owner why the node is waiting. See [`crate::signing_gate`]
 //! for the timing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_beacon::AttestationReport;
 use hearth_home::clock;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle};
+use hearth_obol_duties::CheckRequest;
+use hearth_runtime::DriverError;
 use hearth_signer_process::{CloseGap, Request, Resume, SeeOnChain, StillStopped};
 use hearth_slashing::{SigningReadiness, StorageError};
-use hearth_types::{AttestationData, Duty, Epoch, Slot, ValidatorPubkey, unsigned_attestation};
+use hearth_types::{
+    AttestationData, Duty, DutyKind, Epoch, Slot, ValidatorPubkey, unsigned_attestation,
+};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, Sleep, sleep_until};
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
+use super::sign::check_queued;
 use crate::signing::SignerJob;
 use crate::signing_gate::{ClockReading, GATE_POLL_INTERVAL_MS, SigningGateScheduler};
 use crate::task_result::{GateEvent, TaskResult};
@@ -36,6 +41,8 @@ pub(crate) struct GateDriver {
     next_poll_at: Instant,
     /// Slot in which the beacon nodes were last asked for the source checkpoint.
     pub(super) source_requested_in_slot: Option<Slot>,
+    /// The latest slashing check of each kind of duty that the closed gate has held back.
+    held_checks: BTreeMap<DutyKind, CheckRequest>,
     /// Whether the status currently warns that our clock may be ahead.
     shows_clock_warning: bool,
     /// Validators that are stopped because they are known to have a doppelganger.
@@ -61,6 +68,7 @@ impl GateDriver {
             started,
             next_poll_at: started,
             source_requested_in_slot: None,
+            held_checks: BTreeMap::new(),
             shows_clock_warning: false,
             stopped_validators: stopped,
             acknowledged_until: None,
@@ -96,6 +104,23 @@ impl Driver {
     /// Whether this node may vote in consensus for an attestation or a block, and sign it.
     pub(super) fn may_sign(&self, duty: Duty) -> bool {
         self.gate.scheduler.rules.may_sign(self.spec.epoch_of(duty.slot))
+    }
+
+    /// Asks the signer whether it would sign a proposal, which this node's PREPARE waits for. The
+    /// other operators take a decision as proof that the cluster may sign, so the request is held
+    /// while the gate is closed.
+    pub(super) fn check_when_open(&mut self, request: CheckRequest) -> Result<(), DriverError> {
+        if self.may_sign(request.duty) {
+            return check_queued(self.signing_thread.request_slashing_check(request));
+        }
+        self.gate.held_checks.insert(request.duty.kind, request);
+        Ok(())
+    }
+
+    /// A proposal can arrive just before the block that opens the gate has been read.
+    pub(super) fn release_held_checks(&mut self) -> Result<(), DriverError> {
+        let held = std::mem::take(&mut self.gate.held_checks);
+        held.into_values().try_for_each(|request| self.check_when_open(request))
     }
 
     /// Polls the signing gate if that's due, and starts the work that it asks for.
