@@ -43,8 +43,9 @@ pub(crate) fn require_lasting_state() -> anyhow::Result<()> {
     ensure!(
         !is_anonymous_volume(&mounts, &state),
         "{state} is an anonymous volume, so the key that opens the new key shares would be lost with \
-         this container. Give it a name, as in `-v hearth-state:{state}`, and use that volume for the \
-         node too",
+         this container. Use a named volume, as in `-v hearth-state:{state}`, for the node too. If a \
+         node has already used this one, its key shares need the key in it: stop the node, and copy \
+         all of {state} into the named volume before you remove its container",
         state = state.display()
     );
     Ok(())

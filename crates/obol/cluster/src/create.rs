@@ -169,6 +169,21 @@ impl Creation {
         self
     }
 
+    /// Refuses what can be refused without the keys: weak keystores for real money, and a folder
+    /// that already exists.
+    pub fn check(&self) -> Result<(), CreateError> {
+        let network = self.network()?;
+        if self.insecure_keys && network.holds_real_money() {
+            return Err(CreateError::Insecure(network.name));
+        }
+        let taken = self.node_folders().into_iter().find(|folder| folder.exists());
+        taken.map_or(Ok(()), |folder| Err(CreateError::Exists(folder)))
+    }
+
+    fn node_folders(&self) -> Vec<PathBuf> {
+        (0..self.operators()).map(|node| self.folder.join(format!("node{node}"))).collect()
+    }
+
     fn operators(&self) -> usize {
         match &self.blueprint {
             Blueprint::Options { operators, .. } => usize::from(*operators),
@@ -255,15 +270,9 @@ pub fn create_cluster(
     keys: Keys,
     progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Result<Created, CreateError> {
+    creation.check()?;
     let network = creation.network()?;
-    if creation.insecure_keys && network.holds_real_money() {
-        return Err(CreateError::Insecure(network.name));
-    }
-    let folders: Vec<PathBuf> =
-        (0..creation.operators()).map(|node| creation.folder.join(format!("node{node}"))).collect();
-    if let Some(taken) = folders.iter().find(|folder| folder.exists()) {
-        return Err(CreateError::Exists(taken.clone()));
-    }
+    let folders = creation.node_folders();
 
     let node_keys: Vec<NodeKey> =
         folders.iter().map(|_| NodeKey::generate(&mut rand::rng())).collect();
@@ -387,6 +396,7 @@ mod tests {
     fn existing_folders_stay_and_rejected_plans_leave_no_files() {
         let home = tempfile::tempdir().unwrap();
         fs::create_dir(home.path().join("node2")).unwrap();
+        assert!(matches!(creation(home.path()).check(), Err(CreateError::Exists(_))));
         let refused = create_cluster(&creation(home.path()), Keys::Fresh(1), &mut |_, _| true);
         assert!(matches!(refused, Err(CreateError::Exists(path)) if path.ends_with("node2")));
 

@@ -10,7 +10,7 @@
 //! Invariants: a key that's seen in a running client or in a client's folder outweighs all three.
 //! Nothing is deleted before a [`KeyCopy`] has been reopened. No key is put back once a
 //! [`KeysRemoved`] has been issued for it. The first two ways no longer count once the chain shows
-//! that a validator has signed since.
+//! that a validator has signed since, or after a few days.
 
 mod chain;
 mod copy;
@@ -33,8 +33,9 @@ use hearth_model::secret::Secret;
 use hearth_slashing::Interchange;
 use hearth_text::capitalized;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, HOUR_MS, MINUTE_MS, UnixMillis, ValidatorPubkey};
+use hearth_types::{DAY_MS, ExecutionAddress, MINUTE_MS, UnixMillis, ValidatorPubkey};
 
+use self::chain::Attestations;
 pub use self::copy::KeyCopy;
 pub use self::error::RemovalError;
 pub use self::find::{find_clients, how_to_enable};
@@ -48,8 +49,8 @@ use crate::keys::{ClientFolders, is_client_folder, list_keys};
 const MAX_TOKEN_BYTES: u64 = 16 << 10;
 /// How long it takes at least until the chain can show that another client signs.
 const CHAIN_DELAY_MS: u64 = 15 * MINUTE_MS;
-/// How long an owner may take to remove the keys by hand, after Hearth has last seen their files.
-const BY_HAND_MS: u64 = HOUR_MS;
+/// How long a removal counts. The chain can't show a later client that's merely stopped.
+const PROOF_LIFETIME_MS: u64 = 3 * DAY_MS;
 
 /// Proof that the old client can't sign for these validators any more. Only [`Removal::release`]
 /// creates it.
@@ -86,6 +87,8 @@ pub struct Removal {
 
     // These only last as long as the process, because they can go out of date.
     typed_token: Option<Secret>,
+    /// A safe way to a client whose own address can't be sent keys. It proves nothing.
+    tunnel: Option<String>,
     has_copy: bool,
     has_current_settings: bool,
     is_stated_gone: bool,
@@ -118,6 +121,7 @@ impl Removal {
             record,
             store,
             typed_token: None,
+            tunnel: None,
             has_copy: false,
             has_current_settings: false,
             is_stated_gone: false,
@@ -134,7 +138,7 @@ impl Removal {
     /// nodes, and leaves it to [`Self::release`] to insist on their answer.
     pub fn review(&mut self, beacon_nodes: &[String]) {
         let now = clock::now();
-        if now.millis_since(self.reviewed_at) < CHAIN_DELAY_MS {
+        if self.record.gone_at.is_none() || now.millis_since(self.reviewed_at) < CHAIN_DELAY_MS {
             return;
         }
         self.reviewed_at = now;
@@ -142,9 +146,8 @@ impl Removal {
         // A released validator is expected to sign, which mustn't keep the others from going back.
         let returnable = self.returnable().ok().filter(|validators| !validators.is_empty());
         let validators = returnable.unwrap_or_else(|| self.validators.clone());
-        if let Err(error) =
-            self.require_no_signer(|since| chain::attester_since(beacon_nodes, &validators, since))
-        {
+        let read = |since| chain::attestations_since(beacon_nodes, &validators, since);
+        if let Err(error) = self.look().and_then(|_| self.require_no_signer(read)) {
             tracing::info!(%error, "cannot rely on an earlier removal of keys");
         }
     }
@@ -169,10 +172,12 @@ impl Removal {
             (Some(known), _) => KnownClient { token_file, ..known },
             (None, Some(&validator)) => {
                 let emptied = self.record.client.as_ref().filter(|it| it.stage > Stage::Listed);
-                return Err(match emptied {
-                    Some(known) => RemovalError::OtherAddress(known.address.clone()),
-                    None => RemovalError::NotListed(validator),
-                });
+                let known = &emptied.ok_or(RemovalError::NotListed(validator))?.address;
+                if self.check_import(known).is_ok() || self.check_import(&address).is_err() {
+                    return Err(RemovalError::OtherAddress(known.clone()));
+                }
+                self.tunnel = Some(address);
+                return Ok(());
             }
             (None, None) => {
                 KnownClient { address, token_file, settings: BTreeMap::new(), stage: Stage::Listed }
@@ -181,6 +186,7 @@ impl Removal {
 
         self.update(|record| record.client = Some(client))?;
         self.typed_token = access.token.clone();
+        self.tunnel = None;
         self.has_current_settings = false;
         self.is_stated_gone = false;
         self.list().map(drop)
@@ -227,6 +233,9 @@ impl Removal {
             return Ok(());
         }
 
+        if listed == self.validators {
+            self.update(|record| record.deleted_at = clock::now())?;
+        }
         self.set_stage(Stage::Unsettled)?;
         let deletion = self.ask(async |client| client.delete(&self.validators).await)?;
         let history = Interchange::read(deletion.history.as_bytes());
@@ -246,6 +255,7 @@ impl Removal {
             return Err(RemovalError::NotDeleted { validator, reason });
         }
         history.map_err(|error| RemovalError::NoHistory(error.to_string()))?;
+        self.note_keys_gone()?;
         self.set_stage(Stage::Deleted)
     }
 
@@ -293,8 +303,14 @@ impl Removal {
     }
 
     /// Imports the keys from their copy into the old client again, with their history and settings.
-    /// It leaves out those whose key shares may have left this computer.
-    pub fn put_back(&mut self, copy: &Path, password: &Secret) -> Result<(), RemovalError> {
+    /// It leaves out those whose key shares may have left this computer. Unless the deletion has
+    /// only just happened, the chain must show that no other client signs with them.
+    pub fn put_back(
+        &mut self,
+        copy: &Path,
+        password: &Secret,
+        beacon_nodes: &[String],
+    ) -> Result<(), RemovalError> {
         let validators = self.returnable()?;
         if validators.is_empty() {
             return Err(RemovalError::SharesLeft);
@@ -307,10 +323,17 @@ impl Removal {
         // attestations for double votes.
         let history = self.store.latest_history()?;
 
+        let address = self.tunnel.as_ref().unwrap_or(&self.known_client()?.address).clone();
+        self.check_import(&address)?;
+        self.require_unused(&validators, |missing, since| {
+            chain::attestations_since(beacon_nodes, missing, since)
+        })?;
+
         self.set_stage(Stage::Unsettled)?;
         (self.step, self.is_stated_gone) = (RemovalStep::InClient, false);
-        let outcomes =
-            self.ask(async |client| client.import(&keystores, password, history.as_deref()).await)?;
+        let outcomes = self.request(&address, Some(self.token()?), async |client| {
+            client.import(&keystores, password, history.as_deref()).await
+        })?;
         let refused = first_refusal(&validators, &outcomes, |_, status| {
             matches!(status, KeyStatus::Imported | KeyStatus::Duplicate)
         });
@@ -319,39 +342,65 @@ impl Removal {
         }
 
         self.ask(async |client| restore_settings(client, &settings).await)?;
+        self.note_keys_seen()?;
         self.set_stage(Stage::Listed)
     }
 
     /// Checks once more that the keys are gone, and records for good that key shares may leave this
     /// computer. Call it as late as possible, because the keys can't be put back afterward.
     pub fn release(&mut self, beacon_nodes: &[String]) -> Result<KeysRemoved, RemovalError> {
+        self.check_release(beacon_nodes)?;
+        self.store.mark_released(&self.validators)?;
+        Ok(KeysRemoved { validators: self.validators.clone(), history: self.history() })
+    }
+
+    /// Runs the checks of [`Self::release`], and leaves the way back open.
+    pub fn check_release(&mut self, beacon_nodes: &[String]) -> Result<(), RemovalError> {
         if let Some(obstacle) = self.look()? {
             return Err(obstacle);
         }
         let validators = self.validators.clone();
-        self.require_no_signer(|since| chain::attester_since(beacon_nodes, &validators, since))?;
-
-        self.store.mark_released(&self.validators)?;
-        Ok(KeysRemoved { validators, history: self.history() })
+        self.require_no_signer(|since| chain::attestations_since(beacon_nodes, &validators, since))
     }
 
-    /// Fails if the chain has an attestation from after the keys left the old client, and forgets
-    /// that client and its folders. The histories stay.
-    fn require_no_signer(
+    /// Fails if one of these validators that the client lacks has attested since the deletion.
+    fn require_unused(
         &mut self,
-        attester_since: impl FnOnce(UnixMillis) -> Result<Option<ValidatorPubkey>, RemovalError>,
+        validators: &[ValidatorPubkey],
+        read: impl FnOnce(&[ValidatorPubkey], UnixMillis) -> Result<Attestations, RemovalError>,
     ) -> Result<(), RemovalError> {
-        let Record { client, own_folders, seen_at, .. } = &self.record;
-        let left_at = match client {
-            Some(client) if client.stage >= Stage::Deleted => *seen_at,
-            None if !own_folders.is_empty() => seen_at.saturating_add(BY_HAND_MS),
-            _ => return Ok(()),
-        };
-        let now = clock::now();
-        if now.millis_since(left_at) < CHAIN_DELAY_MS {
+        let listed = self.list()?;
+        let missing = Vec::from_iter(validators.iter().copied().filter(|it| !listed.contains(it)));
+        let since = self.record.deleted_at;
+        if missing.is_empty() || clock::now().millis_since(since) < CHAIN_DELAY_MS {
             return Ok(());
         }
-        let Some(validator) = attester_since(left_at)? else { return Ok(()) };
+        match read(&missing, since)? {
+            Attestations::By(validator) => Err(RemovalError::MaySignElsewhere(validator)),
+            Attestations::None | Attestations::NotKnownUntil(_) => Ok(()),
+        }
+    }
+
+    /// Fails if the chain has an attestation from after the keys were gone from the old client, and
+    /// forgets that client and its folders. The histories stay.
+    fn require_no_signer(
+        &mut self,
+        read: impl FnOnce(UnixMillis) -> Result<Attestations, RemovalError>,
+    ) -> Result<(), RemovalError> {
+        let Record { seen_at, gone_at: Some(gone_at), .. } = self.record else { return Ok(()) };
+        let now = clock::now();
+        if now.millis_since(seen_at) < CHAIN_DELAY_MS {
+            return Ok(());
+        }
+        // While Hearth wasn't looking, the keys may have moved to another client.
+        let has_gap = gone_at.millis_since(seen_at) >= CHAIN_DELAY_MS;
+        let validator = match read(gone_at)? {
+            Attestations::By(validator) => validator,
+            Attestations::NotKnownUntil(ready) if has_gap => {
+                return Err(RemovalError::TooEarly { ready });
+            }
+            Attestations::None | Attestations::NotKnownUntil(_) => return Ok(()),
+        };
 
         self.update(|record| {
             *record = Record { copy: record.copy.take(), seen_at: now, ..Record::default() };
@@ -385,10 +434,15 @@ impl Removal {
     /// Writes at most once a minute, because the app checks every second.
     fn note_keys_seen(&mut self) -> Result<(), RemovalError> {
         let now = clock::now();
-        if now.get().abs_diff(self.record.seen_at.get()) < MINUTE_MS {
+        let is_noted = now.get().abs_diff(self.record.seen_at.get()) < MINUTE_MS;
+        if is_noted && self.record.gone_at.is_none() {
             return Ok(());
         }
-        self.update(|record| record.seen_at = now)
+        self.update(|record| (record.seen_at, record.gone_at) = (now, None))
+    }
+
+    fn note_keys_gone(&mut self) -> Result<(), RemovalError> {
+        self.update(|record| record.gone_at = record.gone_at.or_else(|| Some(clock::now())))
     }
 
     /// Gathers the evidence, and returns why the keys don't count as removed.
@@ -397,12 +451,16 @@ impl Removal {
         let folders = self.client_folders().search(&self.validators);
         if !folders.files.is_empty() {
             self.note_files_seen()?;
+        } else if self.record.client.is_none() && !self.record.own_folders.is_empty() {
+            self.note_keys_gone()?;
         }
 
+        let age_ms = self.record.gone_at.map(|gone_at| clock::now().millis_since(gone_at));
         let obstacle = Evidence {
             client: self.stage().zip(sighting),
             folders,
             is_stated_gone: self.is_stated_gone,
+            is_expired: age_ms > Some(PROOF_LIFETIME_MS),
         }
         .obstacle(|| how_to_enable(&self.opened));
 
@@ -433,7 +491,9 @@ impl Removal {
     fn list(&mut self) -> Result<Vec<ValidatorPubkey>, RemovalError> {
         let all = self.ask(async |client| client.keys().await)?;
         let listed = Vec::from_iter(self.validators.iter().copied().filter(|it| all.contains(it)));
-        if !listed.is_empty() {
+        if listed.is_empty() {
+            self.note_keys_gone()?;
+        } else {
             self.update_client(|client| client.stage = client.stage.min(Stage::Unsettled))?;
             self.note_keys_seen()?;
         }
@@ -445,6 +505,11 @@ impl Removal {
             self.has_current_settings = true;
         }
         Ok(listed)
+    }
+
+    /// Fails unless full keys may be sent to this address. Sends nothing.
+    fn check_import(&self, address: &str) -> Result<(), RemovalError> {
+        self.request(address, None, async |client| client.check_import())
     }
 
     /// Sends requests to the known client.

@@ -2,7 +2,8 @@
 //! keys.
 //!
 //! Invariant: the token only goes to the given address. It's never sent through a proxy or a
-//! redirect, or over plain HTTP to a public IP address, and it never appears in an error.
+//! redirect, or over plain HTTP to a public IP address, and it never appears in an error. Keys
+//! are only sent over loopback or HTTPS.
 //!
 //! Source: ethereum/keymanager-APIs.
 
@@ -44,6 +45,8 @@ pub enum KeymanagerError {
     Address,
     #[error("the address is on the internet, where plain HTTP would expose the token")]
     Unencrypted,
+    #[error("plain HTTP to another computer would expose the full keys")]
+    KeysExposed,
     /// Nothing accepts connections, or the connection broke.
     #[error("{0}")]
     Down(String),
@@ -105,6 +108,7 @@ pub struct Keymanager {
     client: Client,
     base: Url,
     token: Option<Secret>,
+    is_confidential: bool,
 }
 
 impl Keymanager {
@@ -128,7 +132,7 @@ impl Keymanager {
         let builder = Access::Direct.client(tls).resolve_to_addrs(host, &resolved);
         let client = builder.connect_timeout(CONNECT_TIMEOUT).build();
         let client = client.map_err(|error| KeymanagerError::Unusable(innermost(&error)))?;
-        Ok(Self { client, base, token })
+        Ok(Self { client, base, token, is_confidential: is_confidential(is_https, &resolved) })
     }
 
     /// The address in its normal form, such as `http://127.0.0.1:7500`.
@@ -201,6 +205,11 @@ impl Keymanager {
         Ok(Deletion { outcomes: self.outcomes(response), history })
     }
 
+    /// Fails if [`Self::import`] would, because others could read the keys on their way.
+    pub const fn check_import(&self) -> Result<(), KeymanagerError> {
+        if self.is_confidential { Ok(()) } else { Err(KeymanagerError::KeysExposed) }
+    }
+
     /// Asks the client to import keystores that all have this password, along with their history.
     /// The outcomes are in the order of the keystores.
     pub async fn import(
@@ -209,6 +218,7 @@ impl Keymanager {
         password: &Secret,
         history: Option<&str>,
     ) -> Result<Vec<KeyOutcome>, KeymanagerError> {
+        self.check_import()?;
         let passwords = vec![password; keystores.len()];
         let body = match history {
             Some(history) => json!({
@@ -315,6 +325,10 @@ fn check_privacy(is_https: bool, resolved: &[SocketAddr]) -> Result<(), Keymanag
     if is_public && !is_https { Err(KeymanagerError::Unencrypted) } else { Ok(()) }
 }
 
+fn is_confidential(is_https: bool, resolved: &[SocketAddr]) -> bool {
+    is_https || resolved.iter().all(|address| address.ip().to_canonical().is_loopback())
+}
+
 fn decode(body: &[u8]) -> Result<Value, KeymanagerError> {
     serde_json::from_slice(body).map_err(|_| malformed())
 }
@@ -334,6 +348,20 @@ mod tests {
 
     const TOKEN: &str = "api-token-0x5ec2e75ec2e7";
 
+    // Shows: keymanager-secrets
+    #[test]
+    fn keys_are_only_sent_over_loopback_or_https() {
+        for (is_https, resolved, is_allowed) in [
+            (false, "127.0.0.1:1 [::1]:1", true),
+            (false, "127.0.0.1:1 192.168.1.5:1", false),
+            (true, "192.168.1.5:1", true),
+        ] {
+            let addresses = Vec::from_iter(resolved.split(' ').map(|it| it.parse().unwrap()));
+            assert_eq!(is_confidential(is_https, &addresses), is_allowed, "{resolved}");
+        }
+    }
+
+    // Shows: keymanager-secrets
     #[test]
     fn plain_http_is_refused_if_any_resolved_address_is_public() {
         for (is_https, resolved, is_allowed) in [
@@ -357,6 +385,7 @@ mod tests {
         }
     }
 
+    // Shows: keymanager-secrets
     #[tokio::test]
     async fn unclear_response_is_never_an_empty_list_and_never_shows_the_token() {
         let empty = || get(async || r#"{"data":[]}"#);

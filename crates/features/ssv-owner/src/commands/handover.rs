@@ -50,8 +50,9 @@ pub enum EarlierHistory<'a> {
     Missing,
     /// Files, folders or databases with the history.
     Files(&'a [PathBuf]),
-    /// The folder with the history that the old client returned when it deleted the keys.
-    Returned(&'a Path),
+    /// The folder with the history that the old client returned when it deleted the keys, and
+    /// any files that the owner has chosen as well.
+    Returned(&'a Path, &'a [PathBuf]),
     /// The old client no longer exists, or has never signed, so only the chain can show the silence.
     /// That includes SSV operators from whom the validators were removed.
     Unavailable,
@@ -71,10 +72,10 @@ impl Silence {
 }
 
 impl<'a> EarlierHistory<'a> {
-    /// Prefers the history that the old client has returned to the `files` that the owner chose.
+    /// Combines the history that the old client has returned with the `files` that the owner chose.
     pub fn choose(client: &'a OldClientView, files: &'a [PathBuf]) -> Self {
         match (&client.history, files) {
-            (Some(folder), _) => Self::Returned(Path::new(folder)),
+            (Some(folder), _) => Self::Returned(Path::new(folder), files),
             (None, []) if client.is_stated_gone || client.address.is_some() => Self::Unavailable,
             (None, []) => Self::Missing,
             (None, files) => Self::Files(files),
@@ -91,7 +92,10 @@ impl<'a> EarlierHistory<'a> {
                 Some(text!("ssv.sendHistory", path = path.display()))
             }
             Self::Files(_) => Some(text!("ssv.sendExport")),
-            Self::Returned(path) => Some(text!("ssv.sendHistory", path = path.display())),
+            Self::Returned(path, []) => Some(text!("ssv.sendHistory", path = path.display())),
+            Self::Returned(path, files) => {
+                joined([Self::Returned(path, &[]).advice(), Self::Files(files).advice()])
+            }
             Self::Missing | Self::Unavailable => None,
         }
     }
@@ -236,12 +240,20 @@ fn check_report(
     let signed = match history {
         EarlierHistory::Missing => return Err(HandoverError::NoHistory),
         EarlierHistory::Files(paths) => Some(read_history(paths, report)?),
-        EarlierHistory::Returned(folder) => Some(read_history(&[folder.to_owned()], report)?),
+        EarlierHistory::Returned(folder, files) => {
+            Some(match read_history(&[&[folder.to_owned()], files].concat(), report) {
+                // The client has never signed with any of the keys.
+                Err(SlashingDataError::NothingFound(_)) if files.is_empty() => {
+                    Interchange::new(report.spec.genesis_validators_root, Vec::new())
+                }
+                read => read?,
+            })
+        }
         EarlierHistory::Unavailable => None,
     };
     let mut targets = signed.as_ref().map(latest_targets);
     // A client leaves out a key with which it has never signed.
-    if let (EarlierHistory::Returned(_), Some(targets)) = (history, &mut targets) {
+    if let (EarlierHistory::Returned(..), Some(targets)) = (history, &mut targets) {
         for duties in &report.validators {
             targets.entry(duties.validator).or_default();
         }
@@ -498,10 +510,16 @@ mod tests {
             let report = report(ChainState::Active, attested);
             let file = std::fs::File::create(folder.path().join("history.json")).unwrap();
             Interchange::new(report.spec.genesis_validators_root, Vec::new()).write(&file).unwrap();
-            check_report(&report, EarlierHistory::Returned(folder.path()))
+            check_report(&report, EarlierHistory::Returned(folder.path(), &[]))
         };
         check(&[false; 8]).unwrap();
         assert!(matches!(check(&[false, false, true]), Err(HandoverError::Outdated(_))));
+
+        // A file that the owner names is read too.
+        let named = [folder.path().join("missing.json")];
+        let both = EarlierHistory::Returned(folder.path(), &named);
+        let refused = check_report(&report(ChainState::Active, &[false; 8]), both);
+        assert!(matches!(refused, Err(HandoverError::History(_))));
     }
 
     #[test]

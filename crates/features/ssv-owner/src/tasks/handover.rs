@@ -347,6 +347,8 @@ mod tests {
         let mut record: serde_json::Value =
             serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
         record.as_object_mut().unwrap().remove("seen_at").unwrap();
+        let gone_at = hearth_home::clock::now().saturating_sub(hearth_types::DAY_MS);
+        record["gone_at"] = serde_json::json!(gone_at);
         std::fs::write(&path, record.to_string()).unwrap();
         old_clients.open(&validators, None).unwrap();
 

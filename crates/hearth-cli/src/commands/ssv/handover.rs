@@ -9,7 +9,7 @@ use clap::Args;
 use hearth_api::old_client::{FoundClient, OldClientAccess, OldClientView};
 use hearth_api::secret::Secret;
 use hearth_api::split::SplitValidator;
-use hearth_cluster::removal::{Removal, find_clients, how_to_enable};
+use hearth_cluster::removal::{Removal, RemovalError, find_clients, how_to_enable};
 use hearth_home::clock;
 use hearth_ssv_owner::commands::{
     EarlierHistory, Handover, HandoverError, Registration, Silence, indexed_validators,
@@ -160,7 +160,7 @@ impl HandoverArguments {
         });
         let silence = match checked {
             Ok(silence) => silence,
-            Err(error) if client.can_put_back => {
+            Err(error) if client.can_put_back && !shows_other_signer(&error) => {
                 output::warnings(&[format!("{error:#}")]);
                 self.old_client.offer_put_back(&mut steps)?;
                 bail!(
@@ -170,6 +170,12 @@ impl HandoverArguments {
             }
             Err(error) => return Err(error),
         };
+
+        if let Err(RemovalError::TooEarly { ready }) =
+            steps.removal.check_release(handover.beacon_nodes)
+        {
+            wait_until(ready)?;
+        }
 
         // This comes last, because the keys can't be put back afterward.
         let advice = joined([silence.protection(), history.advice()]);
@@ -211,6 +217,11 @@ impl LocalSteps<'_> {
             checked => Ok(checked?),
         }
     }
+}
+
+/// Whether something else may sign, so that putting the keys back could get the validators slashed.
+fn shows_other_signer(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(HandoverError::Signed { .. } | HandoverError::Outdated(_)))
 }
 
 fn wait_until(ready: UnixMillis) -> anyhow::Result<()> {
@@ -280,6 +291,20 @@ impl OldClientSteps for LocalSteps<'_> {
     }
 
     fn put_back(&mut self, copy: &Path, password: &Secret) -> anyhow::Result<()> {
-        Ok(self.removal.put_back(copy, password)?)
+        Ok(self.removal.put_back(copy, password, self.handover.beacon_nodes)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn put_back_is_not_offered_after_a_sign_of_another_signer() {
+        let validator = ValidatorPubkey::new([1; 48]);
+        let signed = HandoverError::Signed { validator, ready: UnixMillis::default() };
+        assert!(shows_other_signer(&signed.into()));
+        assert!(shows_other_signer(&HandoverError::Outdated(validator).into()));
+        assert!(!shows_other_signer(&HandoverError::NotFinal.into()));
     }
 }

@@ -1,4 +1,4 @@
-//! Asks the chain whether the validators have signed since their keys were last seen in the old
+//! Asks the chain whether the validators have signed since their keys left the old
 //! client. If they have, another client runs them, and the old one proves nothing any more.
 
 use std::time::Duration;
@@ -13,12 +13,20 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How many epochs are read. Beacon nodes only keep the rewards of recent ones.
 const EPOCHS: u64 = 2;
 
-/// Returns a validator that has attested recently, and clearly later than `since`. Blocks.
-pub(super) fn attester_since(
+/// What the recent epochs show.
+pub(super) enum Attestations {
+    By(ValidatorPubkey),
+    None,
+    /// No epoch is late enough yet.
+    NotKnownUntil(UnixMillis),
+}
+
+/// Looks for a validator that has attested recently, and clearly later than `since`. Blocks.
+pub(super) fn attestations_since(
     beacon_nodes: &[String],
     validators: &[ValidatorPubkey],
     since: UnixMillis,
-) -> Result<Option<ValidatorPubkey>, RemovalError> {
+) -> Result<Attestations, RemovalError> {
     let urls = Vec::from_iter(beacon_nodes.iter().filter_map(|url| url.parse::<NodeUrl>().ok()));
     let silent = || unknown("no beacon node is responding");
     if urls.is_empty() {
@@ -36,16 +44,25 @@ pub(super) fn attester_since(
         active.retain(|record| record.active);
         let indexes = Vec::from_iter(active.iter().map(|record| record.index));
 
+        if active.is_empty() {
+            return Ok(Attestations::None);
+        }
+
         // The old client may have signed in the epoch that began while it deleted the keys.
-        for epoch in epochs.filter(|it| !active.is_empty() && *it > epoch_at(since).next()) {
+        let first = epoch_at(since).saturating_add(2);
+        if newest < first {
+            let ready = spec.first_slot(first.saturating_add(REWARDS_FINAL_AFTER));
+            return Ok(Attestations::NotKnownUntil(spec.slot_start(ready)));
+        }
+        for epoch in epochs.filter(|it| *it >= first) {
             let attested = nodes.attested(epoch, &indexes).await.map_err(unknown)?;
             for record in &active {
                 if *attested.get(&record.index).ok_or_else(|| unknown("rewards are missing"))? {
-                    return Ok(Some(record.pubkey));
+                    return Ok(Attestations::By(record.pubkey));
                 }
             }
         }
-        Ok(None)
+        Ok(Attestations::None)
     };
     block_on(read).map_err(unknown)?
 }

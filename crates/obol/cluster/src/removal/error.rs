@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use hearth_beacon::KeymanagerError;
 use hearth_files::read::cause_and_remedy;
+use hearth_home::clock;
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{Slot, ValidatorPubkey};
+use hearth_types::{Slot, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
 /// Reason why the keys haven't moved on. Every step can be repeated after any of these.
@@ -48,6 +49,8 @@ pub enum RemovalError {
     NotImported { validator: ValidatorPubkey, reason: String },
     /// Key shares may have left this computer, so the key can't be put back.
     SharesLeft,
+    /// This validator has attested since the deletion, so its key can't be put back.
+    MaySignElsewhere(ValidatorPubkey),
     /// It isn't known which validators one of this node's clusters has.
     ClusterUnreadable(String),
 
@@ -69,6 +72,10 @@ pub enum RemovalError {
     OtherSigner(ValidatorPubkey),
     /// It isn't known whether a validator has.
     SignersUnknown(String),
+    /// The keys left while Hearth wasn't looking, and the chain can't show another signer yet.
+    TooEarly { ready: UnixMillis },
+    /// The keys left the old client too long ago.
+    Expired,
     /// A command that can't remove keys has found them in these places of a validator client.
     OfflineInClient(Vec<String>),
 }
@@ -128,6 +135,11 @@ impl Explain for RemovalError {
                     KeymanagerError::Unencrypted => {
                         "Use an https address, or forward the port over SSH"
                     }
+                    KeymanagerError::KeysExposed => {
+                        "Forward the client's port to the node's computer, as in `ssh -N -L \
+                         5062:127.0.0.1:5062 USER@CLIENT`, connect to http://127.0.0.1:5062, and \
+                         try again. Or import the copy and its signing history in the client itself"
+                    }
                     KeymanagerError::Unauthorized => {
                         "Connect again, with the token file of the client at this address"
                     }
@@ -166,6 +178,11 @@ impl Explain for RemovalError {
             Self::NotImported { validator, reason } => Explanation::new(
                 format!("the old client didn't import validator {validator}: {reason}"),
                 "Check the copy's password, and try again",
+            ),
+            Self::MaySignElsewhere(validator) => Explanation::new(
+                format!("validator {validator} has signed since its key was deleted"),
+                "If another client runs it now, leave it there, because a second one would get it \
+                 slashed. Otherwise, try again in half an hour",
             ),
             Self::ClusterUnreadable(reason) => Explanation::new(
                 format!("Hearth can't tell whether a cluster runs these validators: {reason}"),
@@ -225,6 +242,18 @@ impl Explain for RemovalError {
                      client: {reason}"
                 ),
                 "Check that your beacon node is running and synced, and try again",
+            ),
+            Self::TooEarly { ready } => Explanation::new(
+                "Hearth didn't see when the keys left the old client, so the chain has to show \
+                 that no other client signs with them",
+                format!("Try again at {}", clock::format_time_of_day(*ready, clock::now())),
+            ),
+            Self::Expired => Explanation::new(
+                "the keys left the old client more than three days ago, so another client may have \
+                 them by now",
+                "Connect Hearth to the client that has them. If no client does, not even a stopped \
+                 one, put the keys back and remove them again, or state that the old client no \
+                 longer exists",
             ),
             Self::OfflineInClient(places) => Explanation::new(
                 format!("a validator client's folder still has the keys: {}", places.join(", ")),

@@ -35,6 +35,11 @@ pub(super) struct Record {
     /// When the keys were last seen: in `client` if there is one, and otherwise in a folder.
     #[serde(default)]
     pub(super) seen_at: UnixMillis,
+    /// When Hearth first looked there afterward, and saw none of them.
+    pub(super) gone_at: Option<UnixMillis>,
+    /// When `client` last had all of the keys and was asked to delete them.
+    #[serde(default)]
+    pub(super) deleted_at: UnixMillis,
 }
 
 /// A client that has listed all of the keys, which proves that it's the old client.

@@ -4,7 +4,7 @@ use hearth_crypto::SecretKey;
 use hearth_signer::keystore::{Cost, Password, encrypt};
 use hearth_sim::validator_client::{Behavior, MockValidatorClient};
 use hearth_slashing_data::read_sources;
-use hearth_types::{Epoch, ProposerDuty, Root, Slot, ValidatorIndex};
+use hearth_types::{Epoch, HOUR_MS, ProposerDuty, Root, Slot, ValidatorIndex};
 
 use super::RemovalStep::{InClient, Removed, StartClient, StopClient};
 use super::*;
@@ -121,6 +121,7 @@ fn fee_recipient_that_is_zero_or_differs_is_left_to_the_owner() {
     }
 }
 
+// Shows: copy-before-deletion
 #[test]
 fn nothing_is_deleted_without_a_copy_that_opens_and_that_no_client_owns() {
     let owner = Owner::new(Behavior::Lodestar);
@@ -175,7 +176,7 @@ fn keys_go_back_with_their_history_and_fee_recipient_until_a_share_may_have_left
     owner.restart(&mut removal);
     let history = removal.store.latest_history().unwrap();
 
-    removal.put_back(&owner.path("copy"), &PASSWORD.into()).unwrap();
+    removal.put_back(&owner.path("copy"), &PASSWORD.into(), &[]).unwrap();
     assert_eq!(owner.client.keys().len(), 3);
     assert_eq!(owner.client.imported_history(), history);
     assert_eq!(owner.client.fee_recipient(validator(1)), Some(POOL));
@@ -186,7 +187,7 @@ fn keys_go_back_with_their_history_and_fee_recipient_until_a_share_may_have_left
     release_offline(&owner.path("data"), &moved(), &owner.path("copy"), None).unwrap();
 
     assert!(!removal.check().unwrap().can_put_back);
-    let refused = removal.put_back(&owner.path("copy"), &PASSWORD.into());
+    let refused = removal.put_back(&owner.path("copy"), &PASSWORD.into(), &[]);
     assert!(matches!(refused, Err(RemovalError::SharesLeft)));
     assert_eq!(owner.client.keys(), [validator(3)]);
 }
@@ -204,7 +205,7 @@ fn smaller_set_continues_the_removal_and_the_other_key_can_go_back() {
     assert_eq!(targets(one.release(&[]).unwrap().history().unwrap()), [8, 8]);
 
     assert!(both.check().unwrap().can_put_back);
-    both.put_back(&owner.path("copy"), &PASSWORD.into()).unwrap();
+    both.put_back(&owner.path("copy"), &PASSWORD.into(), &[]).unwrap();
     let keys = owner.client.keys();
     assert!(keys.contains(&validator(1)) && !keys.contains(&validator(2)));
 }
@@ -214,7 +215,8 @@ fn key_of_a_cluster_in_the_data_directory_does_not_go_back() {
     let owner = Owner::new(Behavior::Lodestar);
     let mut removal = owner.ready();
     removal.delete(moment()).unwrap();
-    let put_back = |removal: &mut Removal| removal.put_back(&owner.path("copy"), &PASSWORD.into());
+    let put_back =
+        |removal: &mut Removal| removal.put_back(&owner.path("copy"), &PASSWORD.into(), &[]);
 
     let path = owner.path("data/cluster-lock.json");
     fs::write(&path, "{").unwrap();
@@ -222,6 +224,8 @@ fn key_of_a_cluster_in_the_data_directory_does_not_go_back() {
 
     let mut lock: serde_json::Value = serde_json::from_str(LOCK).unwrap();
     lock["distributed_validators"][0]["distributed_public_key"] = validator(1).to_string().into();
+    // The vector also has validator 2.
+    lock["distributed_validators"][1]["distributed_public_key"] = validator(3).to_string().into();
     fs::write(&path, lock.to_string()).unwrap();
     put_back(&mut removal).unwrap();
     let keys = owner.client.keys();
@@ -235,18 +239,87 @@ fn earlier_removal_only_counts_while_the_chain_shows_no_other_signer() {
     removal.delete(moment()).unwrap();
     owner.restart(&mut removal);
     let yesterday = clock::now().saturating_sub(24 * HOUR_MS);
-    removal.update(|record| record.seen_at = yesterday).unwrap();
+    removal
+        .update(|record| (record.seen_at, record.gone_at) = (yesterday, Some(yesterday)))
+        .unwrap();
 
     let mut removal = owner.open("deposit");
     assert!(matches!(removal.release(&[]), Err(RemovalError::SignersUnknown(_))));
-    removal.require_no_signer(|_| Ok(None)).unwrap();
+    removal.require_no_signer(|_| Ok(Attestations::None)).unwrap();
     assert_eq!(step(&mut removal), Removed);
 
-    let refused = removal.require_no_signer(|since| Ok((since == yesterday).then(|| validator(1))));
+    let refused = removal.require_no_signer(|since| {
+        assert_eq!(since, yesterday);
+        Ok(Attestations::By(validator(1)))
+    });
     assert!(matches!(refused, Err(RemovalError::OtherSigner(_))));
     let mut removal = owner.open("deposit");
     assert_eq!((step(&mut removal), removal.history()), (InClient, None));
     assert!(!removal.view().can_put_back && removal.store.history_folder().is_some());
+}
+
+#[test]
+fn late_put_back_needs_the_chain_to_show_that_the_missing_keys_are_unused() {
+    let owner = Owner::new(Behavior::Prysm);
+    owner.client.set_read_only(validator(2));
+    let mut removal = owner.ready();
+    removal.delete(moment()).unwrap_err();
+    let yesterday = clock::now().saturating_sub(DAY_MS);
+    removal.update(|record| record.deleted_at = yesterday).unwrap();
+
+    let refused = removal.put_back(&owner.path("copy"), &PASSWORD.into(), &[]);
+    assert!(matches!(refused, Err(RemovalError::SignersUnknown(_))));
+    assert!(!owner.client.keys().contains(&validator(1)));
+
+    let refused = removal.require_unused(&moved(), |missing, since| {
+        assert_eq!((missing, since), ([validator(1)].as_slice(), yesterday));
+        Ok(Attestations::By(validator(1)))
+    });
+    assert!(matches!(refused, Err(RemovalError::MaySignElsewhere(_))));
+    removal.require_unused(&moved(), |_, _| Ok(Attestations::None)).unwrap();
+}
+
+#[test]
+fn keys_that_left_unseen_wait_for_an_epoch_after_the_first_look_without_them() {
+    let owner = Owner::new(Behavior::Lodestar);
+    let mut removal = owner.open("lodestar");
+    let today = clock::now();
+    removal.update(|record| record.seen_at = today.saturating_sub(DAY_MS)).unwrap();
+    for number in [1, 2] {
+        fs::remove_file(owner.keystore("lodestar/keystores", number)).unwrap();
+    }
+    assert_eq!(step(&mut removal), Removed);
+
+    let early = |since: UnixMillis| Ok(Attestations::NotKnownUntil(since.saturating_add(HOUR_MS)));
+    let refused = removal.require_no_signer(early);
+    assert!(matches!(refused, Err(RemovalError::TooEarly { ready }) if ready > today));
+    assert_eq!(step(&mut removal), Removed, "the proof stays");
+    removal.require_no_signer(|_| Ok(Attestations::None)).unwrap();
+
+    let watched = today.saturating_sub(CHAIN_DELAY_MS);
+    removal.update(|record| (record.seen_at, record.gone_at) = (watched, Some(watched))).unwrap();
+    removal.require_no_signer(early).unwrap();
+}
+
+#[test]
+fn removal_expires_but_keeps_its_history_and_the_way_back() {
+    let owner = Owner::new(Behavior::Lodestar);
+    let mut removal = owner.ready();
+    removal.delete(moment()).unwrap();
+    owner.restart(&mut removal);
+    removal
+        .update(|record| record.gone_at = Some(clock::now().saturating_sub(4 * DAY_MS)))
+        .unwrap();
+
+    assert!(matches!(removal.release(&[]), Err(RemovalError::Expired)));
+    assert!(removal.view().can_put_back && removal.history().is_some());
+    removal.state_client_is_gone();
+    assert_eq!(step(&mut removal), Removed);
+
+    removal.put_back(&owner.path("copy"), &PASSWORD.into(), &[]).unwrap();
+    removal.delete(moment()).unwrap();
+    owner.restart(&mut removal);
+    assert_eq!(step(&mut removal), Removed);
 }
 
 #[test]

@@ -24,6 +24,8 @@ pub(super) struct Evidence {
     pub(super) client: Option<(Stage, Sighting)>,
     pub(super) folders: RemainingKeys,
     pub(super) is_stated_gone: bool,
+    /// Whether the keys left so long ago that their absence says nothing about other clients.
+    pub(super) is_expired: bool,
 }
 
 impl Evidence {
@@ -49,6 +51,8 @@ impl Evidence {
 
             // A client that responds still exists, whatever the owner has stated.
             None | Some((_, Sighting::Down(_))) if self.is_stated_gone => None,
+
+            _ if self.is_expired && !self.is_stated_gone => Some((InClient, RemovalError::Expired)),
 
             Some((Stage::Stopped, Sighting::NoKey)) => None,
             Some((Stage::Stopped, _)) => Some((StartClient, RemovalError::NotStarted)),

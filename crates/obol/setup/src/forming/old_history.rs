@@ -22,8 +22,9 @@ pub struct AssessedHistory {
 /// Where the signing history comes from.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum HistorySource {
-    /// The folder with what the old client returned when it deleted the keys.
-    Returned(String),
+    /// The folder with what the old client returned when it deleted the keys, and a file that
+    /// the owner has named as well.
+    Returned(String, Option<String>),
     /// A file or database that the owner has named, or that is next to the keystores.
     File(String),
     /// The owner has chosen to go on without a history.
@@ -31,15 +32,15 @@ pub(super) enum HistorySource {
 }
 
 impl HistorySource {
-    /// Prefers the history that the old client has `returned`, then the one that the request names,
-    /// and then the one that was `found` next to the keystores.
+    /// Takes the history that the old client has `returned` and the one that the request names, or
+    /// else the one that was `found` next to the keystores.
     pub(super) fn choose(
         returned: Option<String>,
         request: BeginCeremonyRequest,
         found: Option<FoundHistory>,
     ) -> Result<Self, Refusal> {
         if let Some(folder) = returned {
-            return Ok(Self::Returned(folder));
+            return Ok(Self::Returned(folder, request.history));
         }
         if let Some(path) = request.history {
             return Ok(Self::File(path));
@@ -65,16 +66,20 @@ impl HistorySource {
         networks: &Networks,
         chain: Option<Root>,
     ) -> Result<Option<AssessedHistory>, UiError> {
-        let (Self::Returned(path) | Self::File(path)) = self else { return Ok(None) };
+        let paths = match self {
+            Self::Returned(folder, Some(named)) => vec![absolute(folder)?, absolute(named)?],
+            Self::Returned(path, None) | Self::File(path) => vec![absolute(path)?],
+            Self::Waived => return Ok(None),
+        };
         let network = networks.by_name(&plan.network).ok_or(Refusal::UnknownNetwork)?;
 
         // A client returns no entry for a key that has never signed. A file without one is more
         // likely to be the wrong file.
-        let is_returned = matches!(self, Self::Returned(_));
-        let history = match OldHistory::read(&[absolute(path)?], &plan.split, network, chain) {
+        let is_returned = matches!(self, Self::Returned(..));
+        let history = match OldHistory::read(&paths, &plan.split, network, chain) {
             Ok(history) => history,
             Err(SlashingDataError::NoClusterValidator(_) | SlashingDataError::NothingFound(_))
-                if is_returned =>
+                if matches!(self, Self::Returned(_, None)) =>
             {
                 return Ok(None);
             }
@@ -102,6 +107,7 @@ mod tests {
         let silent = BeginCeremonyRequest::default();
         let named = BeginCeremonyRequest { history: Some("named".into()), without_history: None };
         let waived = BeginCeremonyRequest { history: None, without_history: Some(true) };
+        let returned = |named| Returned("api".into(), named);
 
         for (name, returned, request, found, expected) in [
             ("needs an export", None, &silent, Some(&closed), None),
@@ -109,7 +115,8 @@ mod tests {
             ("found", None, &silent, Some(&readable), Some(File("found".into()))),
             ("named", None, &named, Some(&readable), Some(File("named".into()))),
             ("waived", None, &waived, Some(&readable), Some(Waived)),
-            ("returned", Some("api".into()), &waived, Some(&closed), Some(Returned("api".into()))),
+            ("returned", Some("api".into()), &waived, Some(&closed), Some(returned(None))),
+            ("both", Some("api".into()), &named, None, Some(returned(Some("named".into())))),
         ] {
             let chosen = HistorySource::choose(returned, request.clone(), found.cloned());
             assert_eq!(chosen.ok(), expected, "{name}");

@@ -116,8 +116,9 @@ impl FormingHandle {
             }
             OldClientAction::PutBack { folder, password, .. } => {
                 let copy = absolute(&folder)?;
+                let beacon_nodes = self.settings.in_effect().beacon_nodes;
                 let put_back = move |removal: &mut Removal| {
-                    removal.put_back(&copy, &password)?;
+                    removal.put_back(&copy, &password, &beacon_nodes)?;
                     removal.check()
                 };
                 old_clients.run(validators, put_back).await?;
@@ -136,6 +137,10 @@ impl FormingHandle {
             let obstacle = client.obstacle.unwrap_or_default();
             return Err(Refusal::KeysNotRemoved { obstacle }.into());
         }
+
+        // The ceremony checks again, but a refusal there would be a failed attempt for everyone.
+        let beacon_nodes = self.settings.in_effect().beacon_nodes;
+        self.old_clients.run(validators, move |it| it.check_release(&beacon_nodes)).await?;
         Ok(client)
     }
 

@@ -103,6 +103,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     if splits {
         refuse_before_gloas(&creation.network()?, clock::now())?;
     }
+    // Once keys have been released for the split, they can't be put back into their old client.
+    creation.check()?;
 
     // Before existing keys are split, check that SSV Network has no copied key shares of them. That
     // needs the network, so the chain is read now and the keys are compared later.
