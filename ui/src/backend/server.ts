@@ -34,7 +34,10 @@ export type ServerOrder =
   | { action: "sign_in" | "sign_out" | "leave" };
 
 /** A file that the node has written on the server, but that hasn't been downloaded to this computer yet. */
-export type Download = { kind: "backup" | "invitation" | "definition" | "operator_key" | "ceremony_files" | "key_copy"; id: number };
+export type Download = {
+  kind: "backup" | "invitation" | "definition" | "operator_key" | "ceremony_files" | "key_copy";
+  id: number;
+};
 
 /** The desktop app's SSH connection to a server. */
 export interface ServerLink {

@@ -36,7 +36,8 @@ type AppCommands = {
   app_watch: { request: Record<symbol, never>; reply: unknown };
   app_start_node: { request: Record<symbol, never>; reply: unknown };
   app_stop_reason: { request: Record<symbol, never>; reply: StopReason | null };
-  app_choose: { request: PathChoice; reply: string | null };
+  /** Only a request for `files` gets a list. */
+  app_choose: { request: PathChoice | { what: "files" }; reply: string | string[] | null };
   app_quit: { request: Record<symbol, never>; reply: unknown };
   app_restart: { request: Record<symbol, never>; reply: unknown };
   app_start_practice: { request: PracticeKind; reply: unknown };
@@ -177,8 +178,14 @@ export class TauriBackend implements Backend {
       await app("app_start_node");
     },
     stopReason: () => app("app_stop_reason"),
-    choose: (choice: PathChoice) => app("app_choose", choice),
-    chooseFiles: () => app("app_choose", { what: "files" }),
+    choose: async (choice: PathChoice) => {
+      const chosen = await app("app_choose", choice);
+      return Array.isArray(chosen) ? null : chosen;
+    },
+    chooseFiles: async () => {
+      const chosen = await app("app_choose", { what: "files" });
+      return Array.isArray(chosen) ? chosen : null;
+    },
     startsAtLogin: (wanted: boolean | null) => app("app_starts_at_login", { wanted }),
     stoppedLog: (request: RequestOf<"logs">) => app("app_stopped_log", request),
     collectReport: () => app("app_collect_report"),

@@ -89,7 +89,15 @@ test.each<[SsvChange, Partial<SsvCluster>, Partial<SsvCluster>]>([
 });
 
 describe("the tasks of the node", () => {
-  const idle: SsvReply = { running: null, failed: null, operators: null, opened: null, made: null, checked: null, watched: null };
+  const idle: SsvReply = {
+    running: null,
+    failed: null,
+    operators: null,
+    opened: null,
+    made: null,
+    checked: null,
+    watched: null,
+  };
   const busy: SsvReply = { ...idle, running: { task: "watch", step: "chain", done: 1, total: 2 } };
   const task: SsvTask = { kind: "watch", subject: "0x" };
 

@@ -120,9 +120,7 @@ impl Reviewer {
                 | Request::SsvFollow(_)
                 | Request::SsvOpenKeystores(_),
                 _,
-            ) => {
-                self.review_tasks(&command.send(node).await?)
-            }
+            ) => self.review_tasks(&command.send(node).await?),
             _ => self.review_and_remember(command.send(node).await?, &order),
         }
     }

@@ -334,7 +334,8 @@ export class FakeBackend implements Backend {
     set_ready: ({ ready }) => this.#forming.ready(ready),
     begin_ceremony: (request) => {
       if (this.#forming.current()?.old_history !== undefined) this.#oldClient.release();
-      return this.#forming.begin({ ...request, history: this.#oldClient.view.history ?? request.history });
+      const { history } = this.#oldClient.view;
+      return this.#forming.begin(history === null ? request : { history });
     },
     leave_forming: ({ confirmed }) => this.#forming.leave(confirmed),
     plan_seats: planSeats,

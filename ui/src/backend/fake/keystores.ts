@@ -1,8 +1,4 @@
-import type {
-  FindKeystoresReply,
-  OpenKeystoresReply,
-  OpenKeystoresRequest,
-} from "$api";
+import type { FindKeystoresReply, OpenKeystoresReply, OpenKeystoresRequest } from "$api";
 
 import texts from "../../../messages/en.node.json";
 import { Failure } from "../backend";
@@ -41,7 +37,12 @@ export function openKeystores(
     });
   }
   if (!checksPool) {
-    return { validators: [], withdrawal_address: null, compounding: false, left_out: [texts["split.noExecutionClient"]] };
+    return {
+      validators: [],
+      withdrawal_address: null,
+      compounding: false,
+      left_out: [texts["split.noExecutionClient"]],
+    };
   }
   return {
     validators: [

@@ -209,7 +209,15 @@ export class World {
     backed_up_ms: null,
     tested_ms: null,
   };
-  ssv: SsvReply = { running: null, failed: null, operators: null, opened: null, made: null, checked: null, watched: null };
+  ssv: SsvReply = {
+    running: null,
+    failed: null,
+    operators: null,
+    opened: null,
+    made: null,
+    checked: null,
+    watched: null,
+  };
   stake: StakeView = { requests: [], announced: [], unannounced: [], lido: null };
   /** Whether the withdrawal address is a Safe. */
   hasSafe = false;

@@ -20,7 +20,8 @@
     compounding,
     oldClient,
     back,
-  }: { split: string[]; address: string; compounding: boolean; oldClient: OldClientView | null; back: Route } = $props();
+  }: { split: string[]; address: string; compounding: boolean; oldClient: OldClientView | null; back: Route } =
+    $props();
 
   const input = new PlanInput(useApp());
   // The draft may hold the fee recipient of another plan, which must not be suggested for these validators.

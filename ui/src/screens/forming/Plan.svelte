@@ -89,9 +89,7 @@
 
   /** An existing validator's fee recipient has no default, because a wrong one can break a staking pool's rules. */
   const feeRecipient = $derived(
-    split === undefined
-      ? (lido?.feeRecipient ?? textIn(draft.fees) ?? address ?? draft.withdrawal)
-      : draft.fees.trim(),
+    split === undefined ? (lido?.feeRecipient ?? textIn(draft.fees) ?? address ?? draft.withdrawal) : draft.fees.trim(),
   );
 
   const id = $props.id();

@@ -61,9 +61,7 @@
   /**
    * The path of the history. It defaults to the database that the node found, if Hearth can read it without an export.
    */
-  const historyPath = $derived(
-    enteredPath ?? (foundHistory?.export === null ? foundHistory.path : ""),
-  );
+  const historyPath = $derived(enteredPath ?? (foundHistory?.export === null ? foundHistory.path : ""));
   const lacksHistory = $derived(asksForHistory && !skipsHistory && historyPath.trim() === "");
 
   const statusText = $derived.by(() => {
@@ -102,7 +100,7 @@
         : { history: historyPath.trim() };
     await model.act("begin_ceremony", historyChoice);
     // The node looks for the keys once more, and refuses if they're back.
-    if (splitsOwnKeys && model.error !== null) await client.check();
+    if (model.error !== null && splitsOwnKeys) await client.check();
   }
 </script>
 

@@ -1,7 +1,15 @@
 // Helpers for a cluster's plan (its seats, network, validators and addresses), and for parsing what users paste into
 // it.
 
-import { LIDO, type AddressShare, type ClusterPlan, type InviteReply, type SeatKind, type StakeToShare, type OldClientView } from "$api";
+import {
+  LIDO,
+  type AddressShare,
+  type ClusterPlan,
+  type InviteReply,
+  type SeatKind,
+  type StakeToShare,
+  type OldClientView,
+} from "$api";
 
 import { INVITATION } from "../../lib/router";
 import type { PlannedSeat } from "../../model/frame.svelte";

@@ -142,7 +142,8 @@
           <AccountFees
             account={refusedFees}
             bind:fees={() => fees, (address) => (typedFees = { file, address })}
-            onchange={(address) => (feesChange = { subject, operators: [], change: { kind: "fee_recipient", address } })}
+            onchange={(address) =>
+              (feesChange = { subject, operators: [], change: { kind: "fee_recipient", address } })}
           />
         {/if}
         {#if checked !== null && checked.remaining > 0}<p>{count("ssv.remaining", checked.remaining)}</p>{/if}

@@ -35,7 +35,6 @@
   let blockAhead = $state<string | null>();
   /** Whether the node is to delete the keys as soon as no block is ahead. */
   let isDeleting = $state(false);
-  const isByHand = $derived(view?.step === "in_client" && view.has_copy && view.address === null);
   let isGoneTicked = $state(false);
 
   const facts = $derived(
@@ -54,6 +53,8 @@
   async function refresh(): Promise<void> {
     if (isDeleting) return remove();
     await client.check();
+    const seen = client.view;
+    const isByHand = seen?.step === "in_client" && seen.has_copy && seen.address === null;
     if (isByHand && blockAhead !== null) blockAhead = await client.blockAhead();
   }
 
@@ -100,14 +101,18 @@
       <p>{t("oldClient.delete.text", { address: view.address })}</p>
       <p role="status"><strong>{blockAhead ?? view.obstacle}</strong></p>
       {#if !isDeleting}
-        <div><Button kind="first" disabled={client.busy} onclick={() => void remove()}>{t("oldClient.delete")}</Button></div>
+        <div>
+          <Button kind="first" disabled={client.busy} onclick={() => void remove()}>{t("oldClient.delete")}</Button>
+        </div>
       {:else}
         <p>{t("oldClient.delete.waiting")}</p>
       {/if}
     {:else}
       <Facts {facts} />
       {#if blockAhead === null}<p>{t("oldClient.byHand")}</p>{/if}
-      <p role="status"><strong>{blockAhead === null ? view.obstacle : (blockAhead ?? t("oldClient.notYet"))}</strong></p>
+      <p role="status">
+        <strong>{blockAhead === null ? view.obstacle : (blockAhead ?? t("oldClient.notYet"))}</strong>
+      </p>
     {/if}
     <ErrorCard error={client.error ?? client.checkError} />
     {#if view !== null && !view.needs_token}

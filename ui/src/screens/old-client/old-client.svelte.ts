@@ -1,7 +1,10 @@
-import type { OldClientAction, OldClientReply, OldClientView, UiError } from "$api";
+import type { OldClientReply, OldClientRequest, OldClientView, UiError } from "$api";
 
 import type { Backend } from "../../backend/backend";
 import { asUiError } from "../../backend/errors";
+
+/** A request without its validators. The condition applies `Omit` to each action separately. */
+type OldClientAction<Request = OldClientRequest> = Request extends unknown ? Omit<Request, "validators"> : never;
 
 /** Where the node finds keystores: a `folder` on its own computer, or `files` that the app sends to a server. */
 export type KeystoreSource = { folder: string; files: string[] };

@@ -6,14 +6,16 @@
 use anyhow::{Context as _, bail};
 use hearth_api::check::Objection;
 use hearth_cluster::Blueprint;
+use hearth_settings::Settings;
 use hearth_ssv_owner::CopyVerdict;
 use hearth_ssv_owner::commands::{ChainError, ChainSource, Copies, check_client, ssv_network};
 use hearth_text::text;
 use hearth_types::{ForkVersion, SsvNetwork, ValidatorPubkey};
 
+use crate::data_folder::data_folder;
 use crate::installation::installation;
-use crate::output;
 use crate::progress::work;
+use crate::{invocation, output};
 
 const FAILED: &str = "couldn't check SSV Network for copied key shares. Try again, or leave out --execution-client, so that \
      each node checks before it starts the cluster";
@@ -53,7 +55,13 @@ impl CopyCheck {
             ));
         };
 
-        let source = ChainSource { execution_client, installation: &installation(), private: None };
+        let settings = Settings::load(&data_folder(invocation::data_dir())).unwrap_or_default();
+        let source = ChainSource {
+            execution_client,
+            own_client: settings.execution_client.as_deref(),
+            installation: &installation(),
+            private: None,
+        };
         let read = work("Reading SSV Network", |progress| {
             check_client(execution_client, network)?;
             Copies::read(source, progress)
