@@ -32,6 +32,7 @@ jobs:
           - { tests: -p hearth-ssv-duties --test ssv_duties preferences, seeds: 200 }
           - { tests: -p hearth-shared-stake --test it search, seeds: 10000 }
           - { tests: -p hearth-beacon --test it log_scanner, seeds: 10000 }
+          - { tests: -p hearth-beacon --lib attestation_data::tests, seeds: 10000 }
           - { tests: -p hearth-history --lib chain_search::search::payload_tests, seeds: 10000 }
           - { tests: -p hearth-ssv-duties --test ssv_duties proposals, seeds: 20 }
           - { tests: -p hearth-ssv-duties --test ssv_duties heze, seeds: 200 }

@@ -80,7 +80,6 @@ mod refusal;
 mod roster;
 mod rules;
 mod safe_change;
-mod settlement;
 mod stake;
 mod state;
 mod titles;
@@ -101,6 +100,7 @@ pub use plan::{
     FOREIGN_CHAINS, MAX_MEMBERS, Member, Plan, PlanError, check_network, format_risk_warning,
 };
 pub use pool::MAX_PROPOSALS_PER_SIGNER;
+pub use proposal::settlement::split_settlement;
 pub use proposal::{Action, Decoded, MAX_EXIT_FEE, Proposal, Transfer, decode_batch};
 pub use reading::{
     AccountState, CodeHashes, Event, Finalized, LogCoverage, Reading, SafeState, event_topics,
@@ -112,7 +112,6 @@ pub use rules::{
     RefundScope, Request, Review, Rules, Signable, Step, VerifiedSafe,
 };
 pub use safe_change::{SafeChange, SafeChanges};
-pub use settlement::split_settlement;
 pub use stake::{BeaconReading, QueuedDeposit, Stake, ValidatorLifecycle, ValidatorState};
 pub use state::{Payment, SharedStake};
 pub use transaction::{Operation, SafeId, SafeTransaction, Signature, TRIAL_NONCE};

@@ -1,17 +1,19 @@
 //! The actions that the members of a shared stake can propose for their Safe, how a proposal is
 //! encoded as a Safe transaction, and how such a transaction is decoded again.
 
+pub(crate) mod settlement;
+
 use alloy_sol_types::SolCall;
 use hearth_model::money::WITHDRAWAL_CONTRACT;
 use hearth_types::{ExecutionAddress, Gwei, SignatureBytes, ValidatorPubkey, Wei};
 use sha2::{Digest, Sha256};
 
+use self::settlement::split_settlement;
 use crate::abi::{self, address_word, from_address, number_word, to_address};
 use crate::amount::FIRST_DEPOSIT;
 use crate::cluster::{NodeId, Validator};
 use crate::codec::{Codec, codec_of_fields, serde_as_text};
 use crate::contracts::MULTI_SEND;
-use crate::settlement::split_settlement;
 use crate::transaction::{Operation, SafeId, SafeTransaction, TRIAL_NONCE};
 
 /// The highest fee allowed for a forced exit. The fee comes out of the Safe if the account that

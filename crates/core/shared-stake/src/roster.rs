@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 use crate::amount::{FIRST_DEPOSIT, STAKE};
 use crate::contracts::{FACTORY, SENTINEL, SafeSetup};
 use crate::plan::{Plan, PlanError, check_wallet};
+use crate::proposal::settlement::split_settlement;
 use crate::proposal::{Action, Decoded, MAX_EXIT_FEE, Transfer};
 use crate::refusal::{Refusal, require};
-use crate::settlement::split_settlement;
 use crate::transaction::{SafeId, SafeTransaction};
 
 /// A plan on one chain, with the replacement wallets that this node's member has confirmed. A

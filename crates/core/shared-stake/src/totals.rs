@@ -35,10 +35,10 @@ use self::shortfall::Coverage;
 use crate::amount::{DUST, FIRST_DEPOSIT, STAKE, portion_rounded_up};
 use crate::ledger::{Executed, Ledger, Record};
 use crate::outflow::Outflow;
+use crate::proposal::settlement::split_settlement;
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::reading::Reading;
 use crate::roster::Roster;
-use crate::settlement::split_settlement;
 use crate::stake::Phase;
 
 /// What the ledger proves for one member. They may also own unassigned or doubtful money.

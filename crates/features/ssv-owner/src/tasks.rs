@@ -165,7 +165,7 @@ impl SsvTasks {
     /// Starts a task, unless another one runs.
     pub fn start(&self, request: SsvStartRequest) -> Result<SsvReply, UiError> {
         let (worker, task) = self.prepare(request)?;
-        self.spawn(move || worker.run(task))?;
+        self.run_on_thread(move || worker.run(task))?;
         Ok(self.show())
     }
 
@@ -174,7 +174,7 @@ impl SsvTasks {
         let is_upload = !request.files.is_empty();
         let task = self.begin(SsvTaskKind::Make, |reply| reply.made = None)?;
         let resources = self.resources.clone();
-        let ended = self.spawn(move || {
+        let ended = self.run_on_thread(move || {
             task.run(|| resources.open_keystores(&request, &task).map(|()| Done::Keys));
         })?;
 
@@ -186,7 +186,10 @@ impl SsvTasks {
     }
 
     /// Runs the task that is marked as running on a thread. The receiver learns of its end.
-    fn spawn(&self, run: impl FnOnce() + Send + 'static) -> Result<oneshot::Receiver<()>, UiError> {
+    fn run_on_thread(
+        &self,
+        run: impl FnOnce() + Send + 'static,
+    ) -> Result<oneshot::Receiver<()>, UiError> {
         let (done, ended) = oneshot::channel();
         let started = thread::Builder::new().name("ssv-task".into()).spawn(move || {
             run();
@@ -208,7 +211,7 @@ impl SsvTasks {
     ) -> Result<SsvReply, UiError> {
         let (mut worker, task) = self.prepare(request)?;
         worker.carriers = carriers;
-        let ended = self.spawn(move || worker.run(task))?;
+        let ended = self.run_on_thread(move || worker.run(task))?;
         ended.await.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
 
         let reply = self.show();

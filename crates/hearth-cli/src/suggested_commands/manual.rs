@@ -8,7 +8,7 @@ use regex::Regex;
 use super::{Suggestion, TREE, assert_all_are_visible, files, in_line, read, root};
 
 /// Options that the manual shows for Charon, Ethereum clients and package managers.
-const OPTIONS_OF_OTHER_PROGRAMS: [&str; 9] = [
+const OPTIONS_OF_OTHER_PROGRAMS: [&str; 13] = [
     "beacon",
     "distributed",
     "exit-epoch",
@@ -18,6 +18,10 @@ const OPTIONS_OF_OTHER_PROGRAMS: [&str; 9] = [
     "rest-api-enabled",
     "setopt",
     "suggested-fee-recipient",
+    "importKeystores",
+    "keymanager",
+    "rpc",
+    "validator-api-enabled",
 ];
 
 #[test]

@@ -41,3 +41,6 @@ pub use cluster_import::ClusterImporter;
 pub use keys::KeysHandle;
 pub use planned::{PlanView, Planned, words_of};
 pub use relay_finder::{RelayQuery, find_relays};
+
+#[cfg(test)]
+hearth_testkit::temporary_home!();

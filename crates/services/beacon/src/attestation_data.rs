@@ -12,12 +12,11 @@ use futures::future::join_all;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use hearth_duties::BeaconFailure;
 use hearth_types::{AttestationData, ChainSpec, Slot, UnixMillis};
-use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use crate::attempts::{Attempts, Limits};
 use crate::block_id::BlockId;
-use crate::checkpoint_vote::{Ancestry, Answer, CheckpointVote, Tally};
+use crate::checkpoint_vote::{Ancestry, Answer, Tally};
 use crate::error::BeaconError;
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
@@ -28,16 +27,6 @@ const MAX_WAIT: Duration = Duration::from_secs(1);
 /// How often to ask for the header of a block that the node is still importing, and with which pause.
 const HEADER_POLLS: u32 = 10;
 const HEADER_POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-/// What the duties and the background requests share.
-#[derive(Debug, Default)]
-pub(crate) struct Comparison {
-    vote: Mutex<CheckpointVote>,
-    /// The nodes that missed the last wait. No duty waits for them until they've been in time for
-    /// one.
-    late_nodes: Mutex<BTreeSet<usize>>,
-    duty_began: Notify,
-}
 
 /// The two requests that the comparison sends to a node.
 trait ChainQueries: Sync {

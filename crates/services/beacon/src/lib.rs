@@ -55,6 +55,7 @@ mod block_requests;
 mod builder_origin;
 mod check;
 mod checkpoint_vote;
+mod comparison;
 mod connect;
 mod deposit_queue;
 mod download;

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::task::TaskTracker;
 use tracing::{info, warn};
 
-use crate::attestation_data::Comparison;
+use crate::comparison::Comparison;
 use crate::error::{BeaconError, Problem, WrongAnswer, short};
 use crate::heads::{HeadDelays, HeadEvent};
 use crate::node::BeaconNode;

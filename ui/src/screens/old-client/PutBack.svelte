@@ -13,5 +13,8 @@
   <Disclosure title={t("oldClient.putBack.title")} {open}>
     <p>{t("oldClient.putBack.text")}</p>
     {#if client.view.needs_token}<Reconnect {client} />{:else}<OpenCopy {client} action="put_back" />{/if}
+    {#if client.error !== null && !client.view.needs_token}
+      <Disclosure title={t("oldClient.reconnect")}><Reconnect {client} /></Disclosure>
+    {/if}
   </Disclosure>
 {/if}

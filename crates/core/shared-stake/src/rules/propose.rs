@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 
 use super::{RefundScope, Review, Rules};
+use crate::proposal::settlement::settlement_marker;
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
-use crate::settlement::settlement_marker;
 
 /// What a member wants to propose.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -16,10 +16,10 @@ use std::collections::BTreeMap;
 use hearth_types::{MemberIndex, Root, Wei};
 
 use super::{RefundScope, Rules, excess_over};
+use crate::proposal::settlement::split_settlement;
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
 use crate::roster::Recipient;
-use crate::settlement::split_settlement;
 use crate::stake::{Stake, ValidatorLifecycle};
 use crate::warning::{RequiredCheck, Warning};
 

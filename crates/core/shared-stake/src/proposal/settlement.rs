@@ -9,7 +9,7 @@
 
 use hearth_types::{ExecutionAddress, Wei};
 
-use crate::proposal::Transfer;
+use super::Transfer;
 
 const MARKER_TAG: [u8; 12] = *b"hearthsettle";
 
