@@ -27,6 +27,7 @@ use hearth_tests::{
     BURN_ADDRESS, Running, copy, create_cluster, duties_signed_by, form_cluster, free_ports,
     hearth, node_commands, open_window, pubkeys, sign_exit,
 };
+use hearth_types::system::System;
 use hearth_types::{ChainSpec, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
 use tokio::time::{Instant, sleep_until};
 
@@ -458,13 +459,20 @@ fn prepare_newcomer(cluster: &Path, original: &Command) -> Command {
     let copied = Command::new("cp").arg("-a").args([&from, &to]).status();
     assert!(copied.expect("cp starts").success());
 
+    // The ceremony has sealed the passwords. The new state folder gets that key, and nothing else.
+    let home = std::env::home_dir().expect("the test has a home");
+    let key = home.join(System::THIS.state_folder().usual).join("sealing-key");
+    let state = cluster.join("newcomer-state");
+    std::fs::create_dir(&state).expect("the folder is ours");
+    std::fs::copy(key, state.join("sealing-key")).expect("the ceremony has created it");
+
     let mut command = Command::new(original.get_program());
     command.args(
         original
             .get_args()
             .map(|argument| if argument == from { to.as_os_str() } else { argument }),
     );
-    command.arg("--builders").env("HEARTH_STATE_DIR", cluster.join("newcomer-state"));
+    command.arg("--builders").env("HEARTH_STATE_DIR", state);
     command
 }
 

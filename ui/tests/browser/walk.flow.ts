@@ -175,6 +175,11 @@ test.runIf(program !== undefined)(
       await sees(sam, "Maya's node has no tested backup.");
       await sees(sam, "You can deposit once the checklist is complete.");
       await backUp(maya);
+      await sees(sam, "can't check who controls this address without an execution client");
+      await sam.page.getByLabel("Execution client address").fill(new URL("/execution", beacon).href);
+      await press(sam, "Save");
+      await sam.page.getByLabel("Execution client address").waitFor({ state: "detached" });
+      await press(sam, "Check again");
       await press(sam, "Use the launchpad");
       await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
       await sam.page.keyboard.press("Enter");

@@ -133,3 +133,5 @@ async fn organizer_with_the_added_seat_cannot_combine_the_key() {
     assert!(refused.contains("2 of the 3") && !combination.output.exists(), "{refused}");
     assert_eq!(combined(&backups).unwrap().validators.len(), 1, "three operators can");
 }
+
+hearth_testkit::temporary_home!();

@@ -278,3 +278,5 @@ async fn finished_key_share_survives_a_power_cut_while_writing() {
         assert!(!ours.join("ceremony.sealed").exists(), "{written:?}: secrets are left");
     }
 }
+
+hearth_testkit::temporary_home!();

@@ -495,3 +495,5 @@ async fn restart_ends_the_ceremony_for_all_if_one_cannot_resume() {
     let again = futures::future::join_all(again).await;
     assert_formed(again);
 }
+
+hearth_testkit::temporary_home!();

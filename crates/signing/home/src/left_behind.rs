@@ -236,6 +236,7 @@ mod tests {
             CLIENTS_STATE,
             CLIENTS_CATALOGUE,
             KEYCHAIN,
+            OLD_CLIENT,
             GENERATED_KEYS,
         ];
         let known =
