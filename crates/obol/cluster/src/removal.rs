@@ -172,9 +172,18 @@ impl Removal {
             (Some(known), _) => KnownClient { token_file, ..known },
             (None, Some(&validator)) => {
                 let emptied = self.record.client.as_ref().filter(|it| it.stage > Stage::Listed);
-                let known = &emptied.ok_or(RemovalError::NotListed(validator))?.address;
-                if self.check_import(known).is_ok() || self.check_import(&address).is_err() {
-                    return Err(RemovalError::OtherAddress(known.clone()));
+                let known = emptied.ok_or(RemovalError::NotListed(validator))?.address.clone();
+                if self.check_import(&known).is_ok() || self.check_import(&address).is_err() {
+                    return Err(RemovalError::OtherAddress(known));
+                }
+                if self.token().is_err() {
+                    self.typed_token.clone_from(&access.token);
+                }
+
+                // A forwarded port leads to the same client, so it lists no other key.
+                let kept = self.list()?;
+                if self.validators.iter().any(|it| listed.contains(it) && !kept.contains(it)) {
+                    return Err(RemovalError::OtherAddress(known));
                 }
                 self.tunnel = Some(address);
                 return Ok(());
@@ -377,7 +386,8 @@ impl Removal {
         }
         match read(&missing, since)? {
             Attestations::By(validator) => Err(RemovalError::MaySignElsewhere(validator)),
-            Attestations::None | Attestations::NotKnownUntil(_) => Ok(()),
+            Attestations::NotKnownUntil(ready) => Err(RemovalError::TooEarly { ready }),
+            Attestations::None => Ok(()),
         }
     }
 

@@ -114,7 +114,8 @@ impl ChainArguments {
         let private =
             settings.ssv.network.and_then(|network| settings.ssv.network_on(network.chain_id));
         // The `log-client` stays a third party if it's named on the command line.
-        let given = self.url().filter(|url| settings.log_client.as_deref() != Some(url));
+        let log_client = settings.log_client.as_deref().map(|url| url.trim_end_matches('/'));
+        let given = self.url().filter(|url| log_client != Some(url.trim_end_matches('/')));
         let own_client = given.or(settings.execution_client.as_deref());
         let source =
             ChainSource { execution_client, own_client, installation: &installation, private };

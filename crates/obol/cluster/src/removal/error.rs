@@ -72,7 +72,7 @@ pub enum RemovalError {
     OtherSigner(ValidatorPubkey),
     /// It isn't known whether a validator has.
     SignersUnknown(String),
-    /// The keys left while Hearth wasn't looking, and the chain can't show another signer yet.
+    /// Another client may have the keys by now, and the chain can't show that yet.
     TooEarly { ready: UnixMillis },
     /// The keys left the old client too long ago.
     Expired,
@@ -244,8 +244,7 @@ impl Explain for RemovalError {
                 "Check that your beacon node is running and synced, and try again",
             ),
             Self::TooEarly { ready } => Explanation::new(
-                "Hearth didn't see when the keys left the old client, so the chain has to show \
-                 that no other client signs with them",
+                "the chain can't show yet that no other client signs with these keys",
                 format!("Try again at {}", clock::format_time_of_day(*ready, clock::now())),
             ),
             Self::Expired => Explanation::new(

@@ -276,6 +276,8 @@ fn late_put_back_needs_the_chain_to_show_that_the_missing_keys_are_unused() {
         Ok(Attestations::By(validator(1)))
     });
     assert!(matches!(refused, Err(RemovalError::MaySignElsewhere(_))));
+    let early = removal.require_unused(&moved(), |_, since| Ok(Attestations::NotKnownUntil(since)));
+    assert!(matches!(early, Err(RemovalError::TooEarly { .. })));
     removal.require_unused(&moved(), |_, _| Ok(Attestations::None)).unwrap();
 }
 
