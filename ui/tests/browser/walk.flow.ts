@@ -176,9 +176,9 @@ test.runIf(program !== undefined)(
       await sees(sam, "You can deposit once the checklist is complete.");
       await backUp(maya);
       await sees(sam, "can't check who controls this address without an execution client");
-      await sam.page.getByLabel("Execution client address").fill(new URL("/execution", beacon).href);
-      await press(sam, "Save");
-      await sam.page.getByLabel("Execution client address").waitFor({ state: "detached" });
+      await sam.page.getByLabel("Execution client address", { exact: true }).fill(new URL("/execution", beacon).href);
+      await press(sam, "Save (Execution client address)");
+      await sam.page.getByLabel("Execution client address", { exact: true }).waitFor({ state: "detached" });
       await press(sam, "Check again");
       await press(sam, "Use the launchpad");
       await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
