@@ -214,7 +214,7 @@ impl Removal {
 
     /// The folder with the signing history, once the client has deleted all keys.
     pub fn history(&self) -> Option<PathBuf> {
-        self.store.history_folder().filter(|_| self.stage() >= Some(Stage::Deleted))
+        if self.stage() >= Some(Stage::Deleted) { self.store.history_folder() } else { None }
     }
 
     /// Accepts the copy that [`Self::delete`] requires.
@@ -339,7 +339,8 @@ impl Removal {
         })?;
 
         self.set_stage(Stage::Unsettled)?;
-        (self.step, self.is_stated_gone) = (RemovalStep::InClient, false);
+        self.step = RemovalStep::InClient;
+        self.is_stated_gone = false;
         let outcomes = self.request(&address, Some(self.token()?), async |client| {
             client.import(&keystores, password, history.as_deref()).await
         })?;
@@ -448,7 +449,10 @@ impl Removal {
         if is_noted && self.record.gone_at.is_none() {
             return Ok(());
         }
-        self.update(|record| (record.seen_at, record.gone_at) = (now, None))
+        self.update(|record| {
+            record.seen_at = now;
+            record.gone_at = None;
+        })
     }
 
     fn note_keys_gone(&mut self) -> Result<(), RemovalError> {

@@ -336,7 +336,8 @@ mod tests {
     #[test]
     fn folder_that_lost_the_key_long_ago_only_counts_while_nothing_signs() {
         let node = Node::with_open_keystore(|_| {}, Rewards::Missed);
-        let (validators, keys) = ([node.validator], node.home.path().join("keys"));
+        let validators = [node.validator];
+        let keys = node.home.path().join("keys");
         let old_clients = &node.tasks.resources.old_clients;
         std::fs::write(keys.join("slashing_protection.sqlite"), "").unwrap();
         old_clients.open(&validators, Some(&keys)).unwrap();

@@ -589,7 +589,8 @@ async fn settlement_from_a_server_has_the_entered_amounts_and_needs_the_members_
         assignment: amounts,
         reserved: Vec::new(),
     });
-    let (settlement, plain) = (batch(vec![transfer(8), marker]), batch(vec![transfer(8)]));
+    let settlement = batch(vec![transfer(8), marker]);
+    let plain = batch(vec![transfer(8)]);
 
     let mut app = App::confirmed().await;
     let got = app.prepare(&settle, &settlement).await.unwrap();

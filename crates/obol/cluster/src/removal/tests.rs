@@ -147,7 +147,8 @@ fn nothing_is_deleted_without_a_copy_that_opens_and_that_no_client_owns() {
     assert_eq!(owner.client.keys().len(), 3);
 
     // After a restart, the copy stands in for the keystores that the client has deleted.
-    let (password, copy) = (PASSWORD.into(), owner.path("lodestar/copy"));
+    let password = PASSWORD.into();
+    let copy = owner.path("lodestar/copy");
     let opened = read_chosen_keys(Some(&password), &copy, &moved(), &mut |_, _| true).unwrap();
     assert_eq!(opened.validators(), moved());
 }
@@ -240,7 +241,10 @@ fn earlier_removal_only_counts_while_the_chain_shows_no_other_signer() {
     owner.restart(&mut removal);
     let yesterday = clock::now().saturating_sub(24 * HOUR_MS);
     removal
-        .update(|record| (record.seen_at, record.gone_at) = (yesterday, Some(yesterday)))
+        .update(|record| {
+            record.seen_at = yesterday;
+            record.gone_at = Some(yesterday);
+        })
         .unwrap();
 
     let mut removal = owner.open("deposit");
@@ -299,7 +303,12 @@ fn keys_that_left_unseen_wait_for_an_epoch_after_the_first_look_without_them() {
     removal.require_no_signer(|_| Ok(Attestations::None)).unwrap();
 
     let watched = today.saturating_sub(CHAIN_DELAY_MS);
-    removal.update(|record| (record.seen_at, record.gone_at) = (watched, Some(watched))).unwrap();
+    removal
+        .update(|record| {
+            record.seen_at = watched;
+            record.gone_at = Some(watched);
+        })
+        .unwrap();
     removal.require_no_signer(early).unwrap();
 }
 

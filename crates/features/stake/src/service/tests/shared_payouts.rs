@@ -105,7 +105,8 @@ async fn members_settle_twice_by_name_while_the_log_scan_fails_or_hangs() {
 
     for _ in 0..2 {
         receive(&all, 4);
-        let (before, share) = (all.balances(), all.chain.balance_of(all.cluster.plan.safe()) / 4);
+        let before = all.balances();
+        let share = all.chain.balance_of(all.cluster.plan.safe()) / 4;
         let node = &all.nodes[3];
         let view = node.view().await;
         assert!(view.allows(SharedKind::Settlement) && !view.allows(SharedKind::Payout));

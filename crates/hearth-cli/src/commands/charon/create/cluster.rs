@@ -142,7 +142,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
             creation.history =
                 old_history(&history, &folder, &opened.validators(), &creation.network()?)?;
 
-            let (data_dir, home) = (default_for_existing_node(), std::env::home_dir());
+            let data_dir = default_for_existing_node();
+            let home = std::env::home_dir();
             release_offline(&data_dir, &opened.validators(), &folder, home.as_deref())?;
             Keys::Split(opened.keys)
         }
