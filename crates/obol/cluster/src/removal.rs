@@ -176,9 +176,6 @@ impl Removal {
                 if self.check_import(&known).is_ok() || self.check_import(&address).is_err() {
                     return Err(RemovalError::OtherAddress(known));
                 }
-                if self.token().is_err() {
-                    self.typed_token.clone_from(&access.token);
-                }
 
                 // A forwarded port leads to the same client, so it lists no other key.
                 let kept = self.list()?;
