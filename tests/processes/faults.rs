@@ -62,6 +62,7 @@ async fn child_process_with_a_double_vote() {
     });
 
     let node = BeaconNode::new(cluster.url.parse().expect("a URL"), TIMEOUTS).expect("a client");
-    let _accepted_or_not = node.submit_attestations(ForkName::Gloas, &attestations).await;
+    let _accepted_or_not =
+        node.submit_attestations(ForkName::Gloas, &attestations.map(Into::into)).await;
     assert_eq!(cluster.chain.lock().slashable_pairs().len(), 1);
 }

@@ -211,7 +211,7 @@ impl Race {
         let block_signature = key.sign(&block.header.signing_root(&spec).unwrap()).to_bytes();
 
         chain.lock().publish_block(&block, &block_signature, now()).unwrap();
-        let payload = SignedDuty::Payload(Arc::new(block), payload_signature);
+        let payload = SignedDuty::Payload(Arc::new(block), payload_signature.into());
         Self { chain, servers, nodes, payload }
     }
 

@@ -104,7 +104,7 @@ async fn exit_after_an_unknown_fork(cluster: &mut TestCluster) {
     let is_after_fork = |view: &NodeView| {
         let from_ms = view.network.as_ref().and_then(|network| network.unknown_from_ms);
         from_ms.is_some_and(|from_ms| from_ms <= view.at_ms)
-            && view.alerts.iter().any(|alert| alert.title.contains("Izar"))
+            && view.alerts.iter().any(|alert| alert.title.contains("The Unknown upgrade"))
             && view.clusters.iter().any(|cluster| cluster.stage == ClusterStage::Active)
     };
     wait_for_view(&mut cluster.window(2).await, "the unknown fork", is_after_fork).await;
@@ -160,7 +160,10 @@ async fn lose_the_key(cluster: &mut TestCluster) {
         );
     }
 
-    // A restored node doesn't remember the validator, which leaves the fork check.
+    // A restored node doesn't remember the validator, which leaves the fork check. No override passes
+    // it if that fork is Izar.
+    let izar = cluster.chain.lock().spec().forks.horizon();
+    change_forks(&mut cluster.chain.lock(), |forks| forks.push(fork(ForkName::Izar, izar)));
     cluster.while_stopped(&[1], |home| {
         std::fs::remove_file(home.join("stake.json")).expect("it exists")
     });

@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use hearth_beacon::fuzz::read_as_every_answer;
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Preset, Proposal, Root, ScheduledFork,
-    SignatureBytes, UnixMillis,
+    BlockForm, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Preset, Proposal, Root,
+    ScheduledFork, UnixMillis, ValidatorSignature,
 };
 
 use crate::assert_is_a_line;
@@ -29,12 +29,24 @@ pub fn beacon(input: &[u8]) {
     read_as_every_answer(input).iter().for_each(assert_is_a_line);
     let Some(spec) = SPEC.as_ref() else { return };
     for fork in ForkName::ALL {
+        if let Err(misshapen) = Proposal::read_form(spec, fork, BlockForm::Short, input.into()) {
+            assert_is_a_line(&misshapen);
+        }
         for blinded in [false, true] {
             match Proposal::read(spec, fork, blinded, input.into()) {
                 Ok(block) => {
-                    let signature = SignatureBytes::new([1; 96]);
-                    let published =
-                        Proposal::read_signed(spec, fork, blinded, &block.published(&signature));
+                    let is_izar = fork >= ForkName::Izar;
+                    let length = if is_izar { ValidatorSignature::XMSS_BYTES } else { 96 };
+                    let Some(signature) = ValidatorSignature::from_bytes(&vec![1; length]) else {
+                        return;
+                    };
+                    let published = block.published(&signature);
+                    let published = if fork >= ForkName::Gloas {
+                        Proposal::read_published(spec, fork, &published)
+                    } else {
+                        Proposal::read_signed(spec, fork, blinded, &published)
+                            .map(|(again, by)| (again, by.into()))
+                    };
                     let same = published
                         .is_ok_and(|(again, by)| again.header == block.header && by == signature);
                     assert!(same, "a published block has changed");

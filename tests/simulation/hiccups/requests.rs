@@ -81,7 +81,7 @@ pub(super) fn every_request(fork: ForkName) -> Vec<BeaconRequest> {
         committee_index: CommitteeIndex::new(0),
         attester_index: VALIDATOR,
         data,
-        signature: key().sign(&unsigned_attestation(&spec, &data).unwrap().root).to_bytes(),
+        signature: key().sign(&unsigned_attestation(&spec, &data).unwrap().root).to_bytes().into(),
     }]);
     let sync_messages = SignedDuty::SyncMessages(vec![SyncCommitteeMessage {
         slot,
@@ -177,20 +177,21 @@ pub(super) fn every_request(fork: ForkName) -> Vec<BeaconRequest> {
         BeaconRequest::ProposalBasis { .. } if is_gloas =>
             BeaconRequest::ProposalBasis { slot: slot.next() },
         Submit { finished: SignedDuty::Preferences(_), .. } if is_gloas =>
-            submit(DutyKind::ProposerPreferences, SignedDuty::Preferences(preferences())),
+            submit(DutyKind::ProposerPreferences, SignedDuty::Preferences(preferences().into())),
         Announce(Announcement::Preferences(_)) if is_gloas =>
-            Announce(Announcement::Preferences(preferences())),
+            Announce(Announcement::Preferences(preferences().into())),
 
         BeaconRequest::Block { .. } => {
             let builders_until = Some(spec.slot_start(slot).saturating_add(SLOT_MS / 8));
+            let randao_reveal = randao_reveal.into();
             BeaconRequest::Block { slot, randao_reveal, builders_until, builders: Vec::new() }
         },
         Submit { finished: SignedDuty::Block(..), .. } =>
-            submit(DutyKind::Proposer, SignedDuty::Block(Arc::clone(&block), block_signature)),
+            submit(DutyKind::Proposer, SignedDuty::Block(Arc::clone(&block), block_signature.into())),
         Submit { finished: SignedDuty::Payload(..), .. } if is_gloas => {
             let root = block.payload.unwrap().root;
             let signature = sign(NonSlashableMessage::Payload { slot, root });
-            submit(DutyKind::Payload, SignedDuty::Payload(Arc::clone(&block), signature))
+            submit(DutyKind::Payload, SignedDuty::Payload(Arc::clone(&block), signature.into()))
         },
 
         BeaconRequest::AttestationData { .. } => BeaconRequest::AttestationData { slot },
@@ -214,7 +215,7 @@ pub(super) fn every_request(fork: ForkName) -> Vec<BeaconRequest> {
             let data = chain.payload_status(slot).unwrap();
             let signature = sign(NonSlashableMessage::PayloadAttestation(data));
             let message = PayloadAttestationMessage { validator_index: VALIDATOR, data, signature };
-            submit(DutyKind::PayloadAttestation, SignedDuty::PayloadAttestations(vec![message]))
+            submit(DutyKind::PayloadAttestation, SignedDuty::PayloadAttestations(vec![message.into()]))
         },
 
         Submit { finished: SignedDuty::Exits(_), .. } => {

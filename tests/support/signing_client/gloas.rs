@@ -38,7 +38,8 @@ impl ValidatorClient {
                 .map_err(|error| error.to_string())
         };
         let mut block = read(false, &bytes).or_else(|_| read(true, &bytes))?;
-        send("POST /eth/v2/beacon/blocks", &block.published(&self.sign_block(&block))).await?;
+        send("POST /eth/v2/beacon/blocks", &block.published(&self.sign_block(&block).into()))
+            .await?;
 
         if block.lacks_payload {
             let root = block.header.root();
@@ -53,7 +54,8 @@ impl ValidatorClient {
         payload.form = EnvelopeForm::WithoutBlobs;
         let signature =
             self.sign(proposer, NonSlashableMessage::Payload { slot, root: payload.root });
-        let envelope = block.signed_payload(&signature).ok_or("the block has no envelope")?;
+        let envelope =
+            block.signed_payload(&signature.into()).ok_or("the block has no envelope")?;
         send("POST /eth/v1/beacon/execution_payload_envelopes", &envelope.bytes).await.map(drop)
     }
 

@@ -146,7 +146,7 @@ impl ChainSource for BlockSource<'_> {
                     *byte |= u8::from(is_set) << (position % 8);
                 }
             }
-            BlockAttestation { data, aggregation_bits, committee_bits: vec![1] }
+            BlockAttestation { data, aggregation_bits, committee_bits: vec![1], leaves: Vec::new() }
         };
         Ok(Block {
             slot,
@@ -154,6 +154,7 @@ impl ChainSource for BlockSource<'_> {
             parent_root: header.parent_root,
             attestations: self.chain.votes_in(slot).into_iter().map(aggregate).collect(),
             sync_bits: None,
+            leaf: None,
             payload: None,
         })
     }

@@ -355,6 +355,7 @@ impl Node {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         let clusters = vec![ClusterView { seats: seats.into(), ..cluster_view() }];
         let mut view = NodeView { network: Some(network), clusters, ..NodeView::default() };

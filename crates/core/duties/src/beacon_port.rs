@@ -10,9 +10,10 @@ use std::sync::Arc;
 use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, BuilderPreferences,
     CommitteeIndex, ContributionAndProof, Duty, Epoch, ExecutionAddress, PayloadAttestationMessage,
-    PayloadStatus, Proposal, ProposerDuty, ProposerPreferences, PtcDuty, Root, SignatureBytes,
+    PayloadStatus, Proposal, ProposerDuty, ProposerPreferences, PtcDuty, RandaoReveal, Root,
     SignedObject, SingleAttestation, Slot, SyncCommitteeMessage, SyncContribution, SyncDuty,
-    UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
+    UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorRegistration, ValidatorSignature,
+    VoluntaryExit,
 };
 use thiserror::Error;
 
@@ -81,8 +82,8 @@ pub enum BeaconRequest {
     Block {
         /// The slot.
         slot: Slot,
-        /// The validator's RANDAO reveal for the epoch.
-        randao_reveal: SignatureBytes,
+        /// The validator's RANDAO reveal for this block.
+        randao_reveal: RandaoReveal,
         /// How long to wait for a builder's block. If `None`, builders aren't asked.
         builders_until: Option<UnixMillis>,
         /// Builders that the beacon node asks directly, from Gloas on.
@@ -120,15 +121,15 @@ pub enum BeaconRequest {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum SignedDuty {
     /// Attestations, one for each validator.
-    Attestations(Vec<SingleAttestation>),
+    Attestations(Vec<SingleAttestation<ValidatorSignature>>),
     /// The block of a slot.
-    Block(Arc<Proposal>, SignatureBytes),
+    Block(Arc<Proposal>, ValidatorSignature),
     /// The execution payload envelope of that block, from Gloas on.
-    Payload(Arc<Proposal>, SignatureBytes),
+    Payload(Arc<Proposal>, ValidatorSignature),
     /// Payload attestations, one for each member of the payload timeliness committee.
-    PayloadAttestations(Vec<PayloadAttestationMessage>),
+    PayloadAttestations(Vec<PayloadAttestationMessage<ValidatorSignature>>),
     /// Preferences of a slot's proposer for builders.
-    Preferences(SignedObject<ProposerPreferences>),
+    Preferences(SignedObject<ProposerPreferences, ValidatorSignature>),
     /// Aggregates, one for each aggregator.
     Aggregates(Vec<SignedObject<AggregateAndProof>>),
     /// Sync committee messages, one for each member.
@@ -173,7 +174,7 @@ pub enum Announcement {
     Registrations(Vec<SignedObject<ValidatorRegistration>>),
     /// Proposer preferences that were already published, for a beacon node that has lost them. The
     /// adapter keeps resending them until the deadline.
-    Preferences(SignedObject<ProposerPreferences>),
+    Preferences(SignedObject<ProposerPreferences, ValidatorSignature>),
     /// The signed requests and payment limits for the builders of an upcoming proposal. From Gloas
     /// on.
     Builders(Vec<BuilderPreferences>),

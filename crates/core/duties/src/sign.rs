@@ -260,6 +260,7 @@ mod tests {
             fee_recipient: ExecutionAddress::new([0; 20]),
             payload: None,
             detached: None,
+            has_short_body: false,
             bytes: [].into(),
         };
         let status = PayloadStatus {

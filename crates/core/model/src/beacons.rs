@@ -6,7 +6,7 @@ mod unexpected;
 
 use std::collections::BTreeMap;
 
-use hearth_types::Slot;
+use hearth_types::{IZAR, Slot};
 use serde::{Deserialize, Serialize};
 
 pub use address::AddressProblem;
@@ -68,11 +68,12 @@ pub struct BeaconView {
 }
 
 impl BeaconView {
-    /// The start times of the forks that are known to change execution clients too. An unknown fork
-    /// may only change the consensus layer, as Izar does.
+    /// The start times of the forks that are known to change execution clients too. Izar only
+    /// changes the consensus layer, and so may an unknown fork.
     pub fn execution_forks_ms(&self) -> impl Iterator<Item = u64> {
         let is_known = |ms: &u64| self.unknown_fork_ms.is_none_or(|unknown_ms| *ms < unknown_ms);
-        self.forks_ms.iter().copied().filter(is_known)
+        let is_izar = |ms: &u64| self.fork_names.get(ms).is_some_and(|name| name == IZAR);
+        self.forks_ms.iter().copied().filter(move |ms| is_known(ms) && !is_izar(ms))
     }
 }
 

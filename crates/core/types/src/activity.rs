@@ -9,5 +9,7 @@ pub enum Activity {
     Attested,
     /// There is no way to tell. The epoch's rewards aren't final yet, so only blocks could show its
     /// attestations, and attempts to read blocks have been failing for a whole epoch.
+    ///
+    /// From Izar on, it can also mean that there was no duty, or that the validator wasn't found.
     Unknown,
 }

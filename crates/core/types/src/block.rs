@@ -1,15 +1,16 @@
 //! Reads the fields that the signer and the cluster need from an SSZ-encoded block.
 //!
 //! A block is never decoded into a struct and encoded again: nodes agree on, sign and submit the
-//! bytes that the beacon node returned. The [`Shape`] tables at the end of this file describe the
-//! containers of Electra and Fulu. From Gloas on, a block is separate from its
-//! execution payload, and the tables are in `gloas.rs`.
+//! bytes that the beacon node returned. The [`Shape`] tables in `electra.rs` describe the containers
+//! of Electra and Fulu. From Gloas on, a block is separate from its execution payload, and the
+//! tables are in `gloas.rs` and `gloas/izar.rs`.
 //!
 //! Source: consensus-specs, electra, fulu and gloas `beacon-chain.md`; beacon API,
 //! `produceBlockV3`, `produceBlockV4` and `publishBlockV2`.
 
 mod bid;
 mod detached;
+mod electra;
 mod gloas;
 mod padding;
 mod short_envelope;
@@ -22,11 +23,11 @@ use ssz_derive::{Decode, Encode};
 use tree_hash::TreeHash;
 use tree_hash_derive::TreeHash;
 
-use crate::Shape::{BitList, Bits, ByteList, Bytes, Container, List, Number, Vector};
-use crate::Size::{Is, Of};
+use self::electra::{BLINDED_BLOCK, BLOCK, BLOCK_CONTENTS, SIGNED_BLINDED_BLOCK, SIGNED_BLOCK};
 use crate::{
-    ChainSpec, DomainType, ExecutionAddress, ForkName, Preset, Root, Shape, ShapeError,
-    SignatureBytes, SigningRoot, Slot, UnknownFork, ValidatorIndex, compute_signing_root,
+    ChainSpec, DomainType, ExecutionAddress, ForkName, Part, Preset, Root, Shape, ShapeError,
+    SignatureBytes, SigningRoot, Slot, UnknownFork, ValidatorIndex, ValidatorSignature,
+    compute_signing_root,
 };
 
 /// A block whose body is replaced by its root. It has the same hash-tree-root as the full block.
@@ -79,6 +80,7 @@ impl BlockHeader {
 }
 
 pub use detached::{ContentDigests, ContentsMismatch, DetachedContents};
+pub(crate) use electra::ATTESTATION;
 pub(crate) use gloas::ATTESTATION as GLOAS_ATTESTATION;
 pub use padding::BlockSizes;
 pub use short_envelope::ShortEnvelope;
@@ -104,8 +106,10 @@ pub struct Proposal {
     pub payload: Option<ExecutionPayloadEnvelope>,
     /// Set if the block is in Charon's form, which is blinded. See [`Self::detach`].
     pub detached: Option<DetachedContents>,
-    /// The SSZ encoding. If `blinded`, this is the block alone. Otherwise it's a container of the
-    /// block, its payload envelope (from Gloas on), its KZG proofs and its blobs.
+    /// Whether the block's body has roots in place of its large fields, as in Izar's short form.
+    pub has_short_body: bool,
+    /// The SSZ encoding. In [`BlockForm::Blinded`], this is the block alone. Otherwise it's a
+    /// container of the block, its payload envelope (from Gloas on), its KZG proofs and its blobs.
     pub bytes: Arc<[u8]>,
 }
 
@@ -117,6 +121,9 @@ pub enum BlockForm {
     /// The block alone.
     Blinded,
     /// From Gloas on, the block with an [`EnvelopeForm::Short`] envelope, and no proofs or blobs.
+    ///
+    /// From Izar on, the body also has roots in place of its RANDAO reveal, slashings, attestations,
+    /// execution requests and the bid's signature. The envelope is empty if the block has none.
     Short,
 }
 
@@ -186,25 +193,26 @@ impl SignedExecutionPayloadEnvelope {
         spec: &ChainSpec,
         bytes: &[u8],
         with_blobs: bool,
-    ) -> Result<(Slot, Root, SignatureBytes), ShapeError> {
-        // Forks only differ inside the execution requests, so any fork's shapes can find the slot.
+    ) -> Result<(Slot, Root, ValidatorSignature), ShapeError> {
         let preset = &spec.preset;
-        let outline = gloas::shapes(ForkName::LATEST);
         let signed = if with_blobs {
-            let contents = &outline.signed_envelope_contents;
+            let contents = &gloas::shapes(ForkName::Gloas).signed_envelope_contents;
             contents.part(preset, bytes, "signed_execution_payload_envelope")?.bytes()
         } else {
             bytes
         };
-        let envelope = outline.signed_envelope.part(preset, signed, "message")?;
-        let signature = outline.signed_envelope.part(preset, signed, "signature")?.array()?;
+
+        // Forks only differ in the signature and inside the execution requests, so either of these
+        // can find the slot. The fork of that slot then has to fit.
+        let outline = |fork| Shape::signed_envelope(fork).part(preset, signed, "message");
+        let envelope = outline(ForkName::Gloas).or_else(|_| outline(ForkName::Izar))?;
         let payload = envelope.part(preset, "payload")?;
         let slot = Slot::new(payload.part(preset, "slot_number")?.number()?);
-
         let fork = spec.payload_fork_at(slot);
         check_transaction_count(fork, payload.part(preset, "transactions")?.bytes())?;
-        let root = gloas::shapes(fork).envelope.root(preset, envelope.bytes())?;
-        Ok((slot, root, SignatureBytes::new(signature)))
+
+        let (envelope, signature) = split_signed(preset, Shape::signed_envelope(fork), signed)?;
+        Ok((slot, envelope.root(preset)?, signature))
     }
 }
 
@@ -233,7 +241,7 @@ const COMMITMENT_BYTES: usize = 48;
 const MAX_TRANSACTIONS: u32 = 1 << 14;
 /// The limit from Gloas on, where a transaction may cost as little as 12,000 gas.
 const MAX_GLOAS_TRANSACTIONS: u32 = 1 << 16;
-/// Where the message starts in a signed container: after a 4-byte offset and the signature.
+/// Where the message starts in a signed container before Izar: after an offset and the signature.
 const SIGNED_OFFSET: usize = 4 + 96;
 
 impl Proposal {
@@ -259,8 +267,8 @@ impl Proposal {
     ) -> Result<Self, ShapeError> {
         let preset = &spec.preset;
         let is_gloas = fork >= ForkName::Gloas;
-        let blinded = form == BlockForm::Blinded;
-
+        let has_short_body = form == BlockForm::Short && fork >= ForkName::Izar;
+        let mut blinded = form == BlockForm::Blinded;
         let shapes = gloas::shapes(fork);
         let mut contents = &shapes.contents;
         if form == BlockForm::Short {
@@ -270,17 +278,15 @@ impl Proposal {
             if !is_gloas || !is_empty("kzg_proofs")? || !is_empty("blobs")? {
                 return Err(ShapeError { what: "short block" });
             }
+            blinded = has_short_body && is_empty("execution_payload_envelope")?;
         }
 
-        // A blinded block comes alone. A full one comes in a container with its proofs and blobs.
-        let (shape, block) = match (is_gloas, blinded) {
-            (false, false) => (&BLOCK, BLOCK_CONTENTS.part(preset, &bytes, "block")?.bytes()),
-            (false, true) => (&BLINDED_BLOCK, &*bytes),
-            (true, false) => (&shapes.block, contents.part(preset, &bytes, "block")?.bytes()),
-            (true, true) => (&shapes.block, &*bytes),
-        };
-        let part = |name| shape.part(preset, block, name);
+        let block = block_in(preset, fork, form, &bytes)?;
+        let part = |name| block.part(preset, name);
         let body = part("body")?;
+        if fork >= ForkName::Izar {
+            gloas::izar::check_bid_signature(preset, body)?;
+        }
 
         // The execution payload, or the header or bid that takes its place in a blinded block.
         // Each of them names the fee recipient.
@@ -334,6 +340,7 @@ impl Proposal {
             fee_recipient,
             payload,
             detached: None,
+            has_short_body,
             bytes,
         })
     }
@@ -346,9 +353,24 @@ impl Proposal {
     /// What [`Self::bytes`] contains.
     pub const fn form(&self) -> BlockForm {
         match self.payload {
+            _ if self.has_short_body => BlockForm::Short,
             Some(ExecutionPayloadEnvelope { form: EnvelopeForm::Short, .. }) => BlockForm::Short,
             _ => BlockForm::from_blinded(self.blinded),
         }
+    }
+
+    /// Whether the proposal has a block that can be published. Only Izar's short form doesn't.
+    pub const fn has_whole_block(&self) -> bool {
+        !self.has_short_body
+    }
+
+    /// The root of the block's RANDAO reveal, to compare with [`crate::RandaoReveal::root`].
+    pub fn randao_root(&self, preset: &Preset) -> Option<Root> {
+        self.body(preset).ok()?.part(preset, "randao_reveal").ok()?.root(preset).ok()
+    }
+
+    fn body(&self, preset: &Preset) -> Result<Part<'_>, ShapeError> {
+        block_in(preset, self.fork, self.form(), &self.bytes)?.part(preset, "body")
     }
 
     /// Whether the proposal has an envelope that can be published.
@@ -385,13 +407,19 @@ impl Proposal {
 
     /// Encodes [`Self::bytes`] with the signed block in place of the unsigned one.
     pub fn signed(&self, signature: &SignatureBytes) -> Vec<u8> {
-        let mut out = Vec::with_capacity(self.bytes.len() + SIGNED_OFFSET);
-        let table_len = Self::offset_table_len(self.fork, self.blinded).min(self.bytes.len());
+        self.with_signature(signature.as_bytes())
+    }
+
+    fn with_signature(&self, signature: &[u8]) -> Vec<u8> {
+        let added_bytes = OFFSET_BYTES + signature.len();
+        let mut out = Vec::with_capacity(self.bytes.len() + added_bytes);
+        let is_alone = self.form() == BlockForm::Blinded;
+        let table_len = Self::offset_table_len(self.fork, is_alone).min(self.bytes.len());
         let (offsets, rest) = self.bytes.split_at(table_len);
 
         // The signature makes the block longer, so the later parts move.
         for (position, offset) in offsets.as_chunks::<4>().0.iter().enumerate() {
-            let moved = if position == 0 { 0 } else { SIGNED_OFFSET as u32 };
+            let moved = if position == 0 { 0 } else { added_bytes as u32 };
             out.extend_from_slice(&u32::from_le_bytes(*offset).saturating_add(moved).to_le_bytes());
         }
         out.extend(encode_signed(signature, rest));
@@ -399,44 +427,58 @@ impl Proposal {
     }
 
     /// Encodes the signed block in the form that beacon nodes accept. From Gloas on, that's the
-    /// block without its envelope.
-    pub fn published(&self, signature: &SignatureBytes) -> Vec<u8> {
+    /// block without its envelope. The result is useless unless [`Self::has_whole_block`].
+    pub fn published(&self, signature: &ValidatorSignature) -> Vec<u8> {
         match self.gloas_parts() {
-            Some(parts) => encode_signed(signature, parts.block),
-            None => self.signed(signature),
+            Some(parts) => encode_signed(signature.as_bytes(), parts.block),
+            None => self.with_signature(signature.as_bytes()),
         }
+    }
+
+    /// Reads the output of [`Self::published`], from Gloas on.
+    ///
+    /// Errors: [`ShapeError`].
+    pub fn read_published(
+        spec: &ChainSpec,
+        fork: ForkName,
+        bytes: &[u8],
+    ) -> Result<(Self, ValidatorSignature), ShapeError> {
+        let shape = &gloas::shapes(fork).signed_block;
+        let (block, signature) = split_signed(&spec.preset, shape, bytes)?;
+        Ok((Self::read_form(spec, fork, BlockForm::Blinded, block.bytes().into())?, signature))
     }
 
     /// Encodes the signed envelope for beacon nodes. Returns `None` unless the proposal has the
     /// whole envelope.
     pub fn signed_payload(
         &self,
-        signature: &SignatureBytes,
+        signature: &ValidatorSignature,
     ) -> Option<SignedExecutionPayloadEnvelope> {
         let with_blobs = self.payload?.has_blobs();
         let bytes = if with_blobs {
             self.signed_contents(signature)?
         } else {
-            encode_signed(signature, self.block_and_envelope().1?)
+            encode_signed(signature.as_bytes(), self.block_and_envelope().1?)
         };
         Some(SignedExecutionPayloadEnvelope { bytes, with_blobs })
     }
 
     /// Encodes the signed envelope with the proofs and blobs that the proposal has, even if there
     /// are none. Returns `None` unless it has the whole envelope.
-    pub fn signed_contents(&self, signature: &SignatureBytes) -> Option<Vec<u8>> {
+    pub fn signed_contents(&self, signature: &ValidatorSignature) -> Option<Vec<u8>> {
         if !self.has_whole_envelope() {
             return None;
         }
 
         let GloasParts { envelope, proofs, blobs, .. } = self.gloas_parts()?;
-        Some(join(&[&encode_signed(signature, envelope), proofs, blobs]))
+        Some(join(&[&encode_signed(signature.as_bytes(), envelope), proofs, blobs]))
     }
 
     /// Block, envelope, proofs and blobs, if the bytes contain all of them.
     fn gloas_parts(&self) -> Option<GloasParts<'_>> {
-        // Only a proposal with an envelope has these four parts.
-        self.payload?;
+        if self.fork < ForkName::Gloas || self.form() == BlockForm::Blinded {
+            return None;
+        }
         GloasParts::split(&self.bytes)
     }
 
@@ -571,9 +613,38 @@ fn fee_recipient_position(preset: &Preset, bytes: &[u8], blinded: bool) -> Optio
     Some(fee_recipient.as_ptr().addr() - bytes.as_ptr().addr())
 }
 
+/// Finds the block in the bytes of a proposal. A blinded block comes alone, and any other in a
+/// container with its proofs and blobs.
+fn block_in<'a>(
+    preset: &Preset,
+    fork: ForkName,
+    form: BlockForm,
+    bytes: &'a [u8],
+) -> Result<Part<'a>, ShapeError> {
+    let shapes = gloas::shapes(fork);
+    match (fork >= ForkName::Gloas, form) {
+        (false, BlockForm::Blinded) => Ok(Part::new(&BLINDED_BLOCK, bytes)),
+        (false, _) => BLOCK_CONTENTS.part(preset, bytes, "block"),
+        (true, BlockForm::Blinded) => Ok(Part::new(&shapes.block, bytes)),
+        (true, BlockForm::Full) => shapes.contents.part(preset, bytes, "block"),
+        (true, BlockForm::Short) => shapes.short_contents.part(preset, bytes, "block"),
+    }
+}
+
 /// Encodes the signed container of `object`: its offset, the signature, and then the object.
-fn encode_signed(signature: &SignatureBytes, object: &[u8]) -> Vec<u8> {
-    [&(SIGNED_OFFSET as u32).to_le_bytes()[..], signature.as_bytes(), object].concat()
+fn encode_signed(signature: &[u8], object: &[u8]) -> Vec<u8> {
+    let offset = (OFFSET_BYTES + signature.len()) as u32;
+    [&offset.to_le_bytes()[..], signature, object].concat()
+}
+
+/// Splits a signed container of this shape into its message and its signature.
+fn split_signed<'a>(
+    preset: &Preset,
+    shape: &'static Shape,
+    bytes: &'a [u8],
+) -> Result<(Part<'a>, ValidatorSignature), ShapeError> {
+    let signature = ValidatorSignature::from_bytes(shape.part(preset, bytes, "signature")?.bytes());
+    Ok((shape.part(preset, bytes, "message")?, signature.ok_or(ShapeError { what: "signature" })?))
 }
 
 /// Joins objects of variable length, with an offset for each in front.
@@ -604,418 +675,5 @@ fn overwrite(into: &mut [u8], at: usize, bytes: &[u8]) {
     into.iter_mut().skip(at).zip(bytes).for_each(|(to, from)| *to = *from);
 }
 
-// The SSZ containers of Electra and Fulu. `B20` and the like are byte vectors of that length.
-
-const U64: Shape = Number(8);
-const B20: Shape = Bytes(20);
-const B32: Shape = Bytes(32);
-const B48: Shape = Bytes(48);
-const B96: Shape = Bytes(96);
-
-/// Source: consensus-specs, phase0/beacon-chain.md, `Checkpoint`.
-static CHECKPOINT: Shape = Container(&[("epoch", &U64), ("root", &B32)]);
-/// Source: consensus-specs, phase0/beacon-chain.md, `AttestationData`.
-static ATTESTATION_DATA: Shape = Container(&[
-    ("slot", &U64),
-    ("index", &U64),
-    ("beacon_block_root", &B32),
-    ("source", &CHECKPOINT),
-    ("target", &CHECKPOINT),
-]);
-/// Source: consensus-specs, electra/beacon-chain.md, `Attestation`.
-pub(crate) static ATTESTATION: Shape = Container(&[
-    ("aggregation_bits", &BitList(Of(Preset::validators_per_slot))),
-    ("data", &ATTESTATION_DATA),
-    ("signature", &B96),
-    ("committee_bits", &Bits(Of(|preset| preset.committees_per_slot))),
-]);
-static INDEXED_ATTESTATION: Shape = Container(&[
-    ("attesting_indices", &List(&U64, Of(Preset::validators_per_slot))),
-    ("data", &ATTESTATION_DATA),
-    ("signature", &B96),
-]);
-static HEADER: Shape = Container(&[
-    ("slot", &U64),
-    ("proposer_index", &U64),
-    ("parent_root", &B32),
-    ("state_root", &B32),
-    ("body_root", &B32),
-]);
-static SIGNED_HEADER: Shape = Container(&[("message", &HEADER), ("signature", &B96)]);
-static DEPOSIT_DATA: Shape = Container(&[
-    ("pubkey", &B48),
-    ("withdrawal_credentials", &B32),
-    ("amount", &U64),
-    ("signature", &B96),
-]);
-static EXIT: Shape = Container(&[("epoch", &U64), ("validator_index", &U64)]);
-static SIGNED_EXIT: Shape = Container(&[("message", &EXIT), ("signature", &B96)]);
-static CREDENTIAL_CHANGE: Shape = Container(&[
-    (
-        "message",
-        &Container(&[
-            ("validator_index", &U64),
-            ("from_bls_pubkey", &B48),
-            ("to_execution_address", &B20),
-        ]),
-    ),
-    ("signature", &B96),
-]);
-static ETH1_DATA: Shape =
-    Container(&[("deposit_root", &B32), ("deposit_count", &U64), ("block_hash", &B32)]);
-static PROPOSER_SLASHING: Shape =
-    Container(&[("signed_header_1", &SIGNED_HEADER), ("signed_header_2", &SIGNED_HEADER)]);
-static DEPOSIT: Shape = Container(&[("proof", &Vector(&B32, 33)), ("data", &DEPOSIT_DATA)]);
-static SYNC_AGGREGATE: Shape = Container(&[
-    ("sync_committee_bits", &Bits(Of(|preset| preset.sync_committee_size))),
-    ("sync_committee_signature", &B96),
-]);
-static DEPOSIT_REQUEST: Shape = Container(&[
-    ("pubkey", &B48),
-    ("withdrawal_credentials", &B32),
-    ("amount", &U64),
-    ("signature", &B96),
-    ("index", &U64),
-]);
-static WITHDRAWAL_REQUEST: Shape =
-    Container(&[("source_address", &B20), ("validator_pubkey", &B48), ("amount", &U64)]);
-static CONSOLIDATION_REQUEST: Shape =
-    Container(&[("source_address", &B20), ("source_pubkey", &B48), ("target_pubkey", &B48)]);
-static WITHDRAWAL: Shape =
-    Container(&[("index", &U64), ("validator_index", &U64), ("address", &B20), ("amount", &U64)]);
-/// Source: consensus-specs, electra/beacon-chain.md, `ExecutionRequests`.
-static EXECUTION_REQUESTS: Shape = Container(&[
-    ("deposits", &List(&DEPOSIT_REQUEST, Of(|preset| preset.deposit_requests))),
-    ("withdrawals", &List(&WITHDRAWAL_REQUEST, Of(|preset| preset.withdrawal_requests))),
-    ("consolidations", &List(&CONSOLIDATION_REQUEST, Of(|preset| preset.consolidation_requests))),
-]);
-
-/// Builds the shape of a block body. Full and blinded bodies differ only in their payload field.
-macro_rules! body {
-    ($payload_name:literal, $payload:expr) => {
-        Container(&[
-            ("randao_reveal", &B96),
-            ("eth1_data", &ETH1_DATA),
-            ("graffiti", &B32),
-            ("proposer_slashings", &List(&PROPOSER_SLASHING, Is(16))),
-            (
-                "attester_slashings",
-                &List(
-                    &Container(&[
-                        ("attestation_1", &INDEXED_ATTESTATION),
-                        ("attestation_2", &INDEXED_ATTESTATION),
-                    ]),
-                    Is(1),
-                ),
-            ),
-            ("attestations", &List(&ATTESTATION, Is(8))),
-            ("deposits", &List(&DEPOSIT, Is(16))),
-            ("voluntary_exits", &List(&SIGNED_EXIT, Is(16))),
-            ("sync_aggregate", &SYNC_AGGREGATE),
-            ($payload_name, $payload),
-            ("bls_to_execution_changes", &List(&CREDENTIAL_CHANGE, Is(16))),
-            ("blob_kzg_commitments", &List(&B48, Is(4_096))),
-            ("execution_requests", &EXECUTION_REQUESTS),
-        ])
-    };
-}
-
-/// Builds the shape of an execution payload, or of its header, which has roots in place of the
-/// transactions and withdrawals.
-macro_rules! payload {
-    ($transactions:expr, $withdrawals:expr) => {
-        Container(&[
-            ("parent_hash", &B32),
-            ("fee_recipient", &B20),
-            ("state_root", &B32),
-            ("receipts_root", &B32),
-            ("logs_bloom", &Bytes(256)),
-            ("prev_randao", &B32),
-            ("block_number", &U64),
-            ("gas_limit", &U64),
-            ("gas_used", &U64),
-            ("timestamp", &U64),
-            ("extra_data", &ByteList(32)),
-            ("base_fee_per_gas", &Number(32)),
-            ("block_hash", &B32),
-            $transactions,
-            $withdrawals,
-            ("blob_gas_used", &U64),
-            ("excess_blob_gas", &U64),
-        ])
-    };
-}
-
-/// Builds the shape of a block around the shape of its body.
-macro_rules! block {
-    ($body:expr) => {
-        Container(&[
-            ("slot", &U64),
-            ("proposer_index", &U64),
-            ("parent_root", &B32),
-            ("state_root", &B32),
-            ("body", $body),
-        ])
-    };
-}
-use block;
-
-static PAYLOAD: Shape = payload!(
-    ("transactions", &List(&ByteList(1 << 30), Is(1 << 20))),
-    ("withdrawals", &List(&WITHDRAWAL, Of(|preset| preset.withdrawals)))
-);
-static PAYLOAD_HEADER: Shape = payload!(("transactions_root", &B32), ("withdrawals_root", &B32));
-/// Source: consensus-specs, electra/beacon-chain.md, `BeaconBlockBody`; fulu changes nothing of it.
-static BODY: Shape = body!("execution_payload", &PAYLOAD);
-static BLINDED_BODY: Shape = body!("execution_payload_header", &PAYLOAD_HEADER);
-static BLOCK: Shape = block!(&BODY);
-static SIGNED_BLOCK: Shape = Container(&[("message", &BLOCK), ("signature", &B96)]);
-static BLINDED_BLOCK: Shape = block!(&BLINDED_BODY);
-static SIGNED_BLINDED_BLOCK: Shape = Container(&[("message", &BLINDED_BLOCK), ("signature", &B96)]);
-/// A full block with its KZG proofs and blobs. The limit on proofs is Fulu's, which has one per
-/// cell and therefore many more than Electra.
-static BLOCK_CONTENTS: Shape = Container(&[
-    ("block", &BLOCK),
-    ("kzg_proofs", &List(&B48, Is(33_554_432))),
-    ("blobs", &List(&Bytes(131_072), Is(4_096))),
-]);
-
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-    use crate::testing::{fork_vector, gloas_vector, spec};
-
-    fn header() -> BlockHeader {
-        BlockHeader {
-            slot: Slot::new(77),
-            proposer_index: ValidatorIndex::new(5),
-            parent_root: Root::new([1; 32]),
-            state_root: Root::new([2; 32]),
-            body_root: Root::new([0; 32]),
-        }
-    }
-
-    #[test]
-    fn signed_blocks_round_trip_and_truncated_ones_fail() {
-        let spec = spec(ForkName::Electra, Preset::MAINNET);
-        let fee_recipient = ExecutionAddress::new([9; 20]);
-        // The roots are computed like those in `tests/vectors/electra.json`.
-        for (blinded, root) in [
-            (false, "c4c5c97a9ed03b70b664025b49c69180681a5989cebe9dc4fd571e225c6883d4"),
-            (true, "6ca70bed3ae48a8ef39d06de927b9d0662f2cb66f1a1e0faf0c10f4bff80a028"),
-        ] {
-            let bytes = Proposal::minimal_bytes(&spec, &header(), fee_recipient, blinded);
-            let proposal = Proposal::read(&spec, ForkName::Electra, blinded, bytes).unwrap();
-            assert_eq!(
-                (proposal.header.slot, proposal.fee_recipient),
-                (Slot::new(77), fee_recipient)
-            );
-            assert_eq!(hex::encode(proposal.header.root().as_bytes()), root, "blinded: {blinded}");
-            let signature = SignatureBytes::new([3; 96]);
-            let signed = proposal.signed(&signature);
-            let read = Proposal::read_signed(&spec, ForkName::Electra, blinded, &signed);
-            assert_eq!(read, Ok((proposal.clone(), signature)));
-            for length in 0..signed.len() {
-                let cut = signed.get(..length).unwrap();
-                let read = Proposal::read_signed(&spec, ForkName::Electra, blinded, cut);
-                assert!(read.is_err(), "cut to {length}");
-            }
-        }
-    }
-
-    #[test]
-    fn electra_and_fulu_blocks_have_the_computed_roots() {
-        let vector: serde_json::Value =
-            serde_json::from_str(include_str!("../tests/vectors/electra.json")).unwrap();
-        let bytes = |name: &str| hex::decode(vector[name].as_str().unwrap()).unwrap();
-        for fork in [ForkName::Electra, ForkName::Fulu] {
-            let spec = spec(fork, Preset::MINIMAL);
-            let proposal = Proposal::read(&spec, fork, false, bytes("contents").into()).unwrap();
-            assert_eq!(proposal.header.body_root.as_bytes()[..], bytes("body_root"));
-            assert_eq!(proposal.header.root().as_bytes()[..], bytes("block_root"));
-            assert_eq!(proposal.fee_recipient, ExecutionAddress::new([0x63; 20]));
-        }
-    }
-
-    #[test]
-    fn gloas_block_and_envelope_match_lodestar() {
-        assert_block_and_envelope_match_lodestar(ForkName::Gloas);
-    }
-
-    #[test]
-    fn heze_block_and_envelope_match_lodestar() {
-        assert_block_and_envelope_match_lodestar(ForkName::Heze);
-    }
-
-    fn assert_block_and_envelope_match_lodestar(fork: ForkName) {
-        let spec = spec(fork, Preset::MINIMAL);
-        let vector = |name| fork_vector(fork, name);
-        let signature = SignatureBytes::new([50; 96]);
-        let contents = vector("contents");
-        let proposal = Proposal::read(&spec, fork, false, contents.clone().into()).unwrap();
-        assert_eq!(proposal.header.body_root.as_bytes()[..], vector("body_root"));
-        assert_eq!(proposal.header.root().as_bytes()[..], vector("block_root"));
-        assert_eq!(proposal.fee_recipient, ExecutionAddress::new([9; 20]));
-        let payload = proposal.payload.unwrap();
-        assert_eq!(payload.root.as_bytes()[..], vector("envelope_root"));
-        assert!(!payload.has_blobs(), "the beacon node kept the two blobs of the block");
-        assert_eq!(proposal.published(&signature), vector("signed_block"));
-        let signed = proposal.signed_payload(&signature).unwrap();
-        assert_eq!((signed.bytes, signed.with_blobs), (vector("signed_envelope"), false));
-
-        let slot = proposal.header.slot;
-        assert!(payload.matches(&spec, slot, proposal.block_and_envelope().1.unwrap()));
-        let read = SignedExecutionPayloadEnvelope::read(&spec, &vector("signed_envelope"), false);
-        assert_eq!(read, Ok((slot, payload.root, signature)));
-        let short = proposal.shortened(&spec.preset).unwrap();
-        assert_eq!(
-            Proposal::read_form(&spec, fork, BlockForm::Short, Arc::clone(&short.bytes)),
-            Ok(short)
-        );
-        let payload_root = proposal.payload_root(&spec.preset).unwrap();
-        assert_eq!(proposal.envelope_root(&spec.preset, payload_root), Ok(payload.root));
-
-        let for_peers = proposal.signed(&signature);
-        let read = Proposal::read_signed(&spec, fork, false, &for_peers);
-        assert_eq!(read, Ok((proposal.clone(), signature)));
-
-        // Some beacon nodes return the block without its envelope.
-        let GloasParts { block, envelope, .. } = proposal.gloas_parts().unwrap();
-        assert_eq!(Proposal::with_payload(block, envelope), contents);
-        let alone = Proposal::read(&spec, fork, true, block.into()).unwrap();
-        assert_eq!((alone.header, alone.payload), (proposal.header, None));
-        assert!(alone.lacks_payload && !alone.is_from_builder());
-        assert_eq!(alone.published(&signature), vector("signed_block"));
-    }
-
-    /// The drafts of Heze have changed the registrations several times.
-    #[test]
-    fn block_of_another_fork_or_draft_is_refused() {
-        let spec = spec(ForkName::Heze, Preset::MINIMAL);
-        for (fork, bytes) in [
-            (ForkName::Heze, gloas_vector("contents")),
-            (ForkName::Gloas, fork_vector(ForkName::Heze, "contents")),
-            (ForkName::Heze, fork_vector(ForkName::Heze, "contents_with_shorter_registrations")),
-            (ForkName::Heze, fork_vector(ForkName::Heze, "contents_with_split_registrations")),
-        ] {
-            assert!(Proposal::read(&spec, fork, false, bytes.into()).is_err());
-        }
-    }
-
-    #[test]
-    fn envelope_that_the_chain_would_refuse_is_rejected() {
-        let spec = spec(ForkName::Gloas, Preset::MINIMAL);
-        let contents = gloas_vector("contents");
-        let envelope = gloas::shapes(ForkName::Gloas)
-            .contents
-            .part(&spec.preset, &contents, "execution_payload_envelope")
-            .unwrap();
-        for path in [
-            &["beacon_block_root"][..],
-            &["parent_beacon_block_root"],
-            &["builder_index"],
-            &["execution_requests", "withdrawals"],
-            &["payload", "block_hash"],
-            &["payload", "gas_limit"],
-            &["payload", "prev_randao"],
-            &["payload", "slot_number"],
-        ] {
-            let field =
-                path.iter().fold(envelope, |part, name| part.part(&spec.preset, name).unwrap());
-            let mut changed = contents.clone();
-            changed[field.bytes().as_ptr().addr() - contents.as_ptr().addr()] ^= 1;
-            let read = Proposal::read(&spec, ForkName::Gloas, false, changed.into());
-            assert_eq!(read, Err(ShapeError { what: "payload" }), "{path:?}");
-        }
-    }
-
-    #[test]
-    fn block_with_too_many_transactions_is_rejected() {
-        let empty = |count: u32| (4 * count).to_le_bytes().repeat(usize::try_from(count).unwrap());
-        for (fork, most) in [(ForkName::Fulu, 16_384), (ForkName::Gloas, 65_536)] {
-            for (count, allowed) in
-                [(0, true), (1, true), (most, true), (most + 1, false), (1 << 20, false)]
-            {
-                assert_eq!(
-                    check_transaction_count(fork, &empty(count)).is_ok(),
-                    allowed,
-                    "{fork:?} {count}"
-                );
-            }
-        }
-    }
-
-    /// Blocks that a real beacon node accepted, and the headers that it returned for them.
-    #[test]
-    fn recorded_blocks_have_the_headers_of_the_beacon_node() {
-        for (name, fork) in [("electra", ForkName::Electra), ("fulu", ForkName::Fulu)] {
-            let recorded =
-                |file: &str| hearth_testkit::vector(&format!("beacon-api/{name}/{file}"));
-            let (Some(block), Some(returned)) =
-                (recorded("by-fork/publish_block_v2_request.ssz"), recorded("header_by_slot.json"))
-            else {
-                continue;
-            };
-            let returned: serde_json::Value = serde_json::from_slice(&returned).unwrap();
-            let returned =
-                |pointer: &str| returned.pointer(pointer).unwrap().as_str().unwrap().to_owned();
-            let (read, signature) = Proposal::read_signed(
-                &spec(ForkName::Electra, Preset::MINIMAL),
-                fork,
-                false,
-                &block,
-            )
-            .unwrap();
-            let header = read.header;
-            for (field, ours) in [
-                ("slot", header.slot.to_string()),
-                ("proposer_index", header.proposer_index.to_string()),
-                ("parent_root", header.parent_root.to_string()),
-                ("state_root", header.state_root.to_string()),
-                ("body_root", header.body_root.to_string()),
-            ] {
-                assert_eq!(
-                    ours,
-                    returned(&format!("/data/header/message/{field}")),
-                    "{name} {field}"
-                );
-            }
-            assert_eq!(header.root().to_string(), returned("/data/root"));
-            assert_eq!(signature.to_string(), returned("/data/header/signature"));
-            assert_eq!(read.signed(&signature), block);
-        }
-    }
-
-    proptest! {
-        #[test]
-        fn arbitrary_bytes_are_a_block_or_an_error(
-            bytes in proptest::collection::vec(any::<u8>(), 0..900),
-            blinded: bool,
-        ) {
-            let spec = spec(ForkName::Electra, Preset::MAINNET);
-            let _ = Proposal::read(&spec, ForkName::Fulu, blinded, bytes.clone().into());
-            let _ = Proposal::read_signed(&spec, ForkName::Fulu, blinded, &bytes);
-            for fork in [ForkName::Gloas, ForkName::Heze] {
-                let _ = Proposal::read(&spec, fork, blinded, bytes.clone().into());
-                let _ = Proposal::read_signed(&spec, fork, blinded, &bytes);
-            }
-        }
-
-        #[test]
-        fn a_block_changed_anywhere_never_panics(at: prop::sample::Index, by: u8, blinded: bool) {
-            let spec = spec(ForkName::Electra, Preset::MINIMAL);
-            let fee_recipient = ExecutionAddress::new([9; 20]);
-            let mut bytes = Proposal::minimal_bytes(&spec, &header(), fee_recipient, blinded).to_vec();
-            *at.get_mut(&mut bytes) = by;
-            let _ = Proposal::read(&spec, ForkName::Fulu, blinded, bytes.into());
-            let mut contents = gloas_vector("contents");
-            *at.get_mut(&mut contents) = by;
-            if let Ok(proposal) = Proposal::read(&spec, ForkName::Gloas, false, contents.into()) {
-                let signature = SignatureBytes::new([3; 96]);
-                let _ = (proposal.published(&signature), proposal.signed_payload(&signature));
-            }
-        }
-    }
-}
+mod tests;

@@ -97,10 +97,8 @@ pub struct AttesterDuty {
 }
 
 /// Attestation of one validator, as submitted from Electra on.
-#[derive(
-    Clone, Copy, Debug, Eq, Hash, PartialEq, Encode, Decode, TreeHash, Serialize, Deserialize,
-)]
-pub struct SingleAttestation {
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
+pub struct SingleAttestation<S = SignatureBytes> {
     /// Committee of the validator.
     pub committee_index: CommitteeIndex,
     /// The validator.
@@ -108,7 +106,7 @@ pub struct SingleAttestation {
     /// Data of the attestation.
     pub data: AttestationData,
     /// Signature of the validator's key over the data.
-    pub signature: SignatureBytes,
+    pub signature: S,
 }
 
 /// Membership of one validator in the sync committee of an epoch.
@@ -138,11 +136,11 @@ pub struct SyncCommitteeMessage {
 
 /// Message with its signature.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct SignedObject<T> {
+pub struct SignedObject<T, S = SignatureBytes> {
     /// The signed message.
     pub message: T,
     /// The signature.
-    pub signature: SignatureBytes,
+    pub signature: S,
 }
 
 /// A request to stop a validator permanently.
@@ -199,14 +197,14 @@ pub struct PayloadStatus {
 }
 
 /// Payload attestation of one committee member.
-#[derive(Clone, Copy, Debug, Decode, Encode, Eq, PartialEq, Serialize, Deserialize)]
-pub struct PayloadAttestationMessage {
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct PayloadAttestationMessage<S = SignatureBytes> {
     /// The validator.
     pub validator_index: ValidatorIndex,
     /// The attested status.
     pub data: PayloadStatus,
     /// Signature of the validator's key over the status.
-    pub signature: SignatureBytes,
+    pub signature: S,
 }
 
 /// Serializes a `u64` as a decimal string, as the beacon API does.

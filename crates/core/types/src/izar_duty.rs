@@ -57,7 +57,7 @@ impl IzarDuty {
 
 #[cfg(test)]
 mod tests {
-    use hearth_testkit::{vector, vector_json};
+    use hearth_testkit::vector_json;
     use serde::de::DeserializeOwned;
     use serde_json::Value;
 
@@ -82,10 +82,9 @@ mod tests {
         let block = object("block-first.ssz");
         let mut header = block["short_form"].clone();
         header["body_root"] = block["body_root"].clone();
-        let envelope = ShortEnvelope::of_izar(
-            &vector("izar/prysm/envelope-first.ssz").unwrap(),
-            read(&header["bid"]["execution_requests_root"]),
-        );
+        let envelope = crate::testing::first_izar_block().unwrap().1;
+        let envelope = envelope.short_envelope(&crate::Preset::MAINNET).unwrap();
+
         let json = |file, field| &object(file)["json"][field];
 
         let (vote, status, preferences) =

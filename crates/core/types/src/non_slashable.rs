@@ -231,7 +231,11 @@ impl NonSlashableMessage {
             }
             Self::Deposit(message) => Ok(message.signing_root(version_of(spec, ForkName::Phase0)?)),
             Self::KeyShareProof(proof) => timeless(root_of(&proof)),
-            Self::BuilderAuth(auth) => timeless(root_of(&auth)),
+            Self::BuilderAuth(auth) => {
+                // Its domain has no fork, but it belongs to a duty.
+                spec.fork_at(auth.slot)?;
+                timeless(root_of(&auth))
+            }
             Self::SelectionProof { slot } => in_epoch(root_of(&slot), spec.epoch_of(slot)),
             Self::PayloadAttestation(status) => {
                 in_epoch(root_of(&status), spec.epoch_of(status.slot))

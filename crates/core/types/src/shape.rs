@@ -265,6 +265,11 @@ impl Shape {
 }
 
 impl<'a> Part<'a> {
+    /// A whole value. Its bytes are checked when they're used.
+    pub(crate) const fn new(shape: &'static Shape, bytes: &'a [u8]) -> Self {
+        Self { shape, bytes }
+    }
+
     /// The bytes of the part.
     pub const fn bytes(self) -> &'a [u8] {
         self.bytes

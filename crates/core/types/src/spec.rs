@@ -5,7 +5,9 @@ use std::num::NonZeroU64;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{CommitteeIndex, DAY_MS, Duty, DutyKind, Epoch, ForkVersion, Root, Slot, UnixMillis};
+use crate::{
+    CommitteeIndex, DAY_MS, Duty, DutyKind, Epoch, ForkVersion, IzarFork, Root, Slot, UnixMillis,
+};
 
 /// Forks in the order of the chain.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -29,11 +31,13 @@ pub enum ForkName {
     Gloas,
     /// Blocks lose two fields and gain registrations of post-quantum keys.
     Heze,
+    /// Validators sign with leanXMSS keys. It follows drafts.
+    Izar,
 }
 
 impl ForkName {
     /// Forks that this version can sign for, oldest first.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Phase0,
         Self::Altair,
         Self::Bellatrix,
@@ -43,10 +47,11 @@ impl ForkName {
         Self::Fulu,
         Self::Gloas,
         Self::Heze,
+        Self::Izar,
     ];
 
     /// The newest fork that this version supports.
-    pub const LATEST: Self = Self::Heze;
+    pub const LATEST: Self = Self::Izar;
 
     /// The fork with this name in the beacon API, in any letter case.
     pub fn from_name(name: &str) -> Option<Self> {
@@ -65,18 +70,18 @@ impl ForkName {
             Self::Fulu => "fulu",
             Self::Gloas => "gloas",
             Self::Heze => "heze",
+            Self::Izar => "izar",
         }
     }
 
     /// The fork's number in Obol's peer-to-peer messages, counting from 0 for phase0. SSV counts
-    /// from 1. For Heze this is a guess, because neither protocol has published its number.
+    /// from 1. From Heze on, this is a guess, because neither protocol has published a number.
     pub const fn number(self) -> u64 {
         self as u64
     }
 }
 
-/// The [`fork_title`] of the fork that replaces BLS keys. This version can't sign for it, but knows
-/// that it exits validators and refunds queued deposits.
+/// The [`fork_title`] of [`ForkName::Izar`], which is how alerts store its name.
 pub const IZAR: &str = "Izar";
 
 /// A fork's name as it's shown to people, such as `Heze` for `HEZE`. Returns `None` unless `name` is
@@ -413,10 +418,40 @@ impl ChainSpec {
         self.fork_at(slot).is_ok_and(|fork| fork < ForkName::Gloas)
     }
 
-    /// Whether this version can perform duties in `epoch`. From an unknown fork such as Izar on, they
-    /// aren't requested, and don't count as missed.
+    /// Whether validators sign with leanXMSS keys in `slot`. That's false after an unknown fork.
+    pub fn is_izar(&self, slot: Slot) -> bool {
+        self.fork_at(slot).is_ok_and(|fork| fork >= ForkName::Izar)
+    }
+
+    /// Izar's epoch and version, if it's scheduled.
+    pub fn izar(&self) -> Option<IzarFork> {
+        let izar = self.forks.forks().iter().find(|fork| fork.name == ForkName::Izar)?;
+        Some(IzarFork { epoch: izar.epoch, version: izar.version })
+    }
+
+    /// Whether this version can perform duties in `epoch`. From an unknown fork on, they aren't
+    /// requested, and don't count as missed.
     pub fn has_duties_in(&self, epoch: Epoch) -> bool {
         epoch < self.forks.horizon()
+    }
+
+    /// Like [`Self::has_duties_in`] for a BLS key, whose duties also end at Izar.
+    pub fn has_bls_duties_in(&self, epoch: Epoch) -> bool {
+        epoch < self.bls_horizon()
+    }
+
+    /// The first epoch in which a BLS key has no duties.
+    pub fn bls_horizon(&self) -> Epoch {
+        self.izar().map_or(Epoch::FAR_FUTURE, |izar| izar.epoch).min(self.forks.horizon())
+    }
+
+    /// This chain with Izar as its horizon, for code that can only use BLS keys. It has no duties
+    /// and no signing roots from then on.
+    #[must_use]
+    pub fn until_izar(&self) -> Self {
+        let mut spec = self.clone();
+        spec.forks.horizon = self.bls_horizon();
+        spec
     }
 
     /// Whether `fork` is in effect in `slot`.
@@ -470,16 +505,23 @@ impl ChainSpec {
         self.slot_start(duty.slot).saturating_add(offset)
     }
 
-    /// The time at which work on a duty begins. That's when the duty is due, except for a payload
-    /// attestation, which may be made as soon as the payload itself is due.
+    /// The time at which work on a duty begins. That's when the duty is due, with two exceptions.
     ///
-    /// Source: obol-gloas.md 2.2.
+    /// A payload attestation may be made as soon as the payload itself is due. From Izar on,
+    /// preferences can only be signed once, so they wait for the middle of the epoch before, when
+    /// their dependent root is unlikely to change. Proposers aren't known before the fork.
+    ///
+    /// Source: obol-gloas.md 2.2; ADR 68.
     pub fn start(&self, duty: Duty) -> UnixMillis {
-        if duty.kind != DutyKind::PayloadAttestation {
-            return self.due(duty);
+        match (duty.kind, self.izar()) {
+            (DutyKind::PayloadAttestation, _) => self.payload_due(duty.slot).min(self.due(duty)),
+            (DutyKind::ProposerPreferences, Some(izar)) if self.is_izar(duty.slot) => {
+                let epoch_start = self.first_slot(self.epoch_of(duty.slot));
+                let middle_before = epoch_start.saturating_sub(self.slots_per_epoch().div_ceil(2));
+                self.slot_start(middle_before.max(self.first_slot(izar.epoch)))
+            }
+            _ => self.due(duty),
         }
-
-        self.payload_due(duty.slot).min(self.due(duty))
     }
 
     /// The time by which the network must have the execution payload of `slot`, from Gloas on.
@@ -576,6 +618,35 @@ mod tests {
                     "{kind:?} {slot}"
                 );
             }
+        }
+    }
+
+    /// Slots take a second, and Izar begins in slot 64.
+    fn with_izar(horizon: u64) -> ChainSpec {
+        let forks = vec![fork(ForkName::Heze, 0), fork(ForkName::Izar, 2)];
+        let forks = ForkSchedule::new(forks, Epoch::new(horizon)).unwrap();
+        ChainSpec::new(UnixMillis::new(0), Root::new([0; 32]), 1_000, 32, forks).unwrap()
+    }
+
+    #[test]
+    fn bls_duties_end_at_izar_and_all_duties_at_the_horizon() {
+        let spec = with_izar(4);
+        for (epoch, expected) in
+            [(1, [true, true, false]), (2, [true, false, true]), (4, [false, false, false])]
+        {
+            let (epoch, slot) = (Epoch::new(epoch), Slot::new(32 * epoch));
+            let has_bls = spec.has_bls_duties_in(epoch);
+            assert_eq!([spec.has_duties_in(epoch), has_bls, spec.is_izar(slot)], expected);
+            assert_eq!(spec.until_izar().fork_at(slot).is_ok(), has_bls, "epoch {epoch}");
+        }
+        assert_eq!(with_izar(1).bls_horizon(), Epoch::new(1));
+    }
+
+    #[test]
+    fn preferences_of_izar_start_in_the_middle_of_the_epoch_before_but_not_before_the_fork() {
+        for (slot, start) in [(63, 63), (64, 64), (95, 64), (96, 80), (127, 80), (128, 112)] {
+            let duty = Duty { slot: Slot::new(slot), kind: DutyKind::ProposerPreferences };
+            assert_eq!(with_izar(9).start(duty), UnixMillis::new(1_000 * start), "slot {slot}");
         }
     }
 

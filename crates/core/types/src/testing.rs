@@ -1,7 +1,8 @@
 //! Helpers for the tests of this crate.
 
 use crate::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Preset, Root, ScheduledFork, UnixMillis,
+    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Preset, Proposal, Root, ScheduledFork,
+    UnixMillis, ValidatorSignature,
 };
 
 /// Chain that has this fork from genesis on.
@@ -35,4 +36,17 @@ fn fork_json(fork: ForkName, name: &str) -> serde_json::Value {
     };
     let all: serde_json::Value = serde_json::from_str(text).unwrap();
     all.get(name).unwrap().clone()
+}
+
+/// The first block of Izar that Prysm accepted, with its envelope. `None` without the vectors.
+pub(crate) fn first_izar_block() -> Option<(ChainSpec, Proposal)> {
+    let unsigned = |file: &str| {
+        let signed = hearth_testkit::vector(&format!("izar/prysm/{file}"))?;
+        Some(signed[4 + ValidatorSignature::XMSS_BYTES..].to_vec())
+    };
+    let contents =
+        Proposal::with_payload(&unsigned("block-first.ssz")?, &unsigned("envelope-first.ssz")?);
+    let spec = spec(ForkName::Izar, Preset::MAINNET);
+    let proposal = Proposal::read(&spec, ForkName::Izar, false, contents.into()).unwrap();
+    Some((spec, proposal))
 }

@@ -7,7 +7,7 @@
 
 use std::ops::RangeInclusive;
 
-use hearth_types::{ValidatorPubkey, XmssPubkey};
+use hearth_types::{RandaoReveal, SigningRoot, ValidatorPubkey, ValidatorSignature, XmssPubkey};
 
 use crate::hash::{join, keccak256};
 
@@ -22,8 +22,10 @@ pub(crate) const CHAIN_END: u8 = 3;
 /// What the digits of every valid signature add up to.
 pub(crate) const DIGIT_SUM: u32 = 160;
 pub(crate) const NODE_BYTES: usize = 20;
-pub(crate) const VRF_NODE_BYTES: usize = 40;
-pub(crate) const SIGNATURE_BYTES: usize = 4 + (1 + CHAINS + HEIGHT) * NODE_BYTES;
+pub(crate) const VRF_NODE_BYTES: usize = RandaoReveal::VRF_ITEM_BYTES;
+pub(crate) const SIGNATURE_BYTES: usize = ValidatorSignature::XMSS_BYTES;
+const _: () = assert!(SIGNATURE_BYTES == 4 + (1 + CHAINS + HEIGHT) * NODE_BYTES);
+const _: () = assert!(RandaoReveal::VRF_BYTES == (1 + HEIGHT) * VRF_NODE_BYTES);
 /// How many slots take their secrets from one SHAKE256 stream.
 pub(crate) const SLOTS_PER_STREAM: usize = 1024;
 
@@ -191,6 +193,11 @@ pub(crate) fn vrf_parent_input(children: &[VrfNode; 2]) -> [u8; 80] {
 /// Gives a node of a small VRF tree that covers none of its slots.
 pub(crate) fn vrf_filler_input(seed: &Seed, level: u8, index: u32) -> [u8; 54] {
     join([b"VRF_SURROGATE", seed, &u64::from(index).to_le_bytes(), &[level]])
+}
+
+/// The message that a key signs for a duty.
+pub(crate) fn duty_message(root: SigningRoot) -> Message {
+    join([root.as_bytes(), &[0; 8]])
 }
 
 /// The message that a key signs to register. It covers neither the VRF root nor the sweep

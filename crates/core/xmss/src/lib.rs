@@ -48,4 +48,4 @@ pub use registration::{
     CallError, KeyRecord, Registration, RegistrationLog, Request, SweepThreshold,
 };
 pub use secrets::{KeySecrets, VrfSeed, XmssSeed};
-pub use signature::XmssSignature;
+pub use signature::{XmssSignature, verify_duty};

@@ -1,9 +1,11 @@
 //! RANDAO proofs, which replace the BLS signature in a block's `randao_reveal`.
 
-use hearth_types::{Slot, VrfRoot};
+use std::sync::Arc;
+
+use hearth_types::{RandaoReveal, Slot, VrfRoot};
 
 use crate::format::{VRF_NODE_BYTES, VrfNode, vrf_leaf_input};
-use crate::hash::Function;
+use crate::hash::{Function, join};
 use crate::tree::{Path, TreeHasher as _, VrfHasher};
 
 /// A slot's secret, and its path in the validator's VRF tree. It may not be valid.
@@ -29,5 +31,11 @@ impl RandaoProof {
         let Ok(slot) = u32::try_from(slot.get()) else { return false };
         let node = Function::Shake.hash(&vrf_leaf_input(&self.secret, slot));
         VrfHasher.climb(slot, node, &self.path) == *root.as_bytes()
+    }
+}
+
+impl From<RandaoProof> for RandaoReveal {
+    fn from(proof: RandaoProof) -> Self {
+        Self::Vrf(Arc::new(join([&proof.secret, proof.path.as_flattened()])))
     }
 }

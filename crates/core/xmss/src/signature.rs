@@ -2,11 +2,11 @@
 
 use std::fmt;
 
-use hearth_types::XmssPubkey;
+use hearth_types::{SigningRoot, ValidatorSignature, XmssPubkey};
 
 use crate::format::{
     CHAIN_END, CHAINS, DIGIT_SUM, Message, NODE_BYTES, Node, Parameter, SIGNATURE_BYTES,
-    digits_input, parameter_and_root,
+    digits_input, duty_message, parameter_and_root,
 };
 use crate::hash::{Function, join};
 use crate::tree::{Path, TreeHasher as _};
@@ -108,6 +108,18 @@ impl XmssSignature {
         *last ^= 1;
         broken
     }
+}
+
+impl From<XmssSignature> for ValidatorSignature {
+    fn from(signature: XmssSignature) -> Self {
+        Self::Xmss(signature.0.into())
+    }
+}
+
+/// Whether `key` signed the duty with this signing root. A BLS signature never counts.
+pub fn verify_duty(key: &XmssPubkey, root: SigningRoot, signature: &ValidatorSignature) -> bool {
+    let signature = XmssSignature::from_bytes(signature.as_bytes());
+    signature.is_some_and(|signature| signature.verify(key, &duty_message(root)))
 }
 
 /// Advances each chain from the position in `digits` to its end.

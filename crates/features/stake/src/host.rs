@@ -28,6 +28,8 @@ pub struct NodeFacts {
     pub gloas_ms: Option<u64>,
     /// Start of Heze, if it is scheduled.
     pub heze_ms: Option<u64>,
+    /// Start of Izar, if it is scheduled.
+    pub izar_ms: Option<u64>,
     /// Start of the first scheduled fork that this version doesn't know.
     pub unknown_fork_ms: Option<u64>,
     pub beacon_urls: Vec<String>,

@@ -5,9 +5,9 @@
 //! `get_consolidation_churn_limit`.
 
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS};
-use hearth_beacon::{Config, unsupported_forks};
+use hearth_beacon::{Config, izar_schedule, unsupported_forks};
 use hearth_types::{
-    ACTIVATION_BALANCE_GWEI, Epoch, ExecutionAddress, ForkVersion, GWEI_PER_ETH, IZAR, Network,
+    ACTIVATION_BALANCE_GWEI, Epoch, ExecutionAddress, ForkVersion, GWEI_PER_ETH, Network,
 };
 
 /// The chain's constants, as one beacon node reports them.
@@ -82,7 +82,7 @@ impl ChainLimits {
         }
 
         let unknown_forks = unsupported_forks(config).ok()?;
-        let izar = unknown_forks.iter().find(|fork| fork.name.as_deref() == Some(IZAR));
+        let izar = izar_schedule(config).ok()?;
 
         let allows_deposits = takes_ether || public.is_none();
         Some(Self {

@@ -284,7 +284,7 @@ fn cluster_lines(
     }
     if let Some(until_ms) = cluster.needed_until_ms
         && until_ms > now_ms
-        && !hearth_status::is_after_unknown_fork(view)
+        && !hearth_status::has_bls_ended(view)
     {
         let until = moment(until_ms, now_ms);
         lines.push(format!(
@@ -406,7 +406,7 @@ fn deposit_line(view: &NodeView, step: &DepositStep) -> Option<String> {
     let state = match step {
         DepositStep::Unknown | DepositStep::Complete => return None,
         DepositStep::Vanished => "sent, but the beacon node can no longer find the validator",
-        DepositStep::First { .. } if hearth_status::is_after_unknown_fork(view) => {
+        DepositStep::First { .. } if hearth_status::has_bls_ended(view) => {
             "unknown since the network upgrade"
         }
         DepositStep::First { .. } => "not made yet",

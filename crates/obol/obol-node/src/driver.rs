@@ -25,6 +25,7 @@ mod sign;
 mod signing_gate;
 mod signing_history;
 mod source;
+mod split_signing;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -44,6 +45,7 @@ use hearth_monitor::status::{
 use hearth_monitor::{NodeEvent, Observer, log_duty_event};
 use hearth_obol::wire::contents::{CONTENTS_PROTOCOL, CONTENTS_REQUEST_PROTOCOL};
 use hearth_obol::wire::notes::NoteContradiction;
+use hearth_obol::wire::parts::PARTS_PROTOCOL;
 use hearth_obol::wire::payload_exchange::PAYLOAD_PROTOCOL;
 use hearth_obol::wire::priority::PRIORITY_PROTOCOL;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
@@ -58,12 +60,12 @@ use hearth_obol_duties::{
 use hearth_p2p::Event;
 use hearth_runtime::{DriverError, LoopMonitor, TaskMonitor};
 use hearth_text::text;
-use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex};
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, OperatorIndex};
 pub(crate) use local_operator::LocalOperator;
 pub(crate) use message_store::MessageStore;
 pub(crate) use network::Network;
 pub(crate) use signing_gate::GateDriver;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -74,6 +76,7 @@ use crate::facts;
 use crate::infosync::InfosyncHandle;
 use crate::peer_protocols::{Effect, NodeContext, PeerProtocol, PeerProtocols, ProtocolEvent};
 use crate::signing::SigningThread;
+use crate::splits::active::ActiveSplits;
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
 
@@ -125,6 +128,8 @@ pub(crate) struct Driver {
     pub(crate) contents_requests: ContentsRequests,
     /// Sends requests to the signer, which holds the key shares and the signing history.
     pub(crate) signing_thread: SigningThread,
+    /// What the cluster signs with after Izar.
+    pub(crate) splits: watch::Receiver<ActiveSplits>,
     pub(crate) task_monitor: TaskMonitor,
     /// The external validator client that signs in place of the signer, if there is one.
     pub(crate) validator_client: Option<ClientHandle>,
@@ -176,6 +181,7 @@ impl Driver {
         // Every peer counts as disconnected until the network reports a connection.
         let mut inputs: VecDeque<_> =
             self.local.peers().iter().copied().map(Input::Disconnected).collect();
+        inputs.push_back(Input::IzarKeys(self.splits.borrow_and_update().keys()));
         // Set once a shutdown has been requested.
         let mut shutdown_deadline = None;
         // The upcoming duty and block, as the status last showed them.
@@ -281,6 +287,9 @@ impl Driver {
                         inputs.extend(self.perform_effect(effect, tasks));
                     }
                 }
+                Ok(()) = self.splits.changed() => {
+                    inputs.push_back(Input::IzarKeys(self.splits.borrow_and_update().keys()));
+                }
                 () = self.peer_protocols.peer_info.next_minute() => self.on_minute(tasks),
                 // The remaining branches only wake the loop for another turn.
                 () = self.peer_protocols.switch.wait_for_replies(), if awaits_switch_replies => {}
@@ -339,6 +348,7 @@ impl Driver {
                 }
                 Output::RepeatPartials(..)
                 | Output::RepeatConsensus(..)
+                | Output::RepeatParts(..)
                 | Output::SendWholePartial { .. }
                     if self.may_have_duplicate() => {}
                 Output::RepeatPartials(to, set) => self.send_partials(&set, &[to]),
@@ -346,6 +356,10 @@ impl Driver {
                     let bytes = ConsensusCodec::encode_signed(&message);
                     self.network.send(&[to], CONSENSUS_PROTOCOL, bytes);
                 }
+                Output::Split(request) => inputs.extend(self.perform_split_step(request, tasks)?),
+                Output::SendParts(parts) => self.send_parts(&parts, self.local.peers()),
+                Output::RepeatParts(to, parts) => self.send_parts(&parts, &[to]),
+                Output::HandOverBlock(to, handover) => self.hand_over_block(to, handover),
                 Output::RepeatEnvelopeRequest(to, slot) => self.request_envelope(&[to], slot),
                 Output::HandOverPayload(to, handover) => self.hand_over_payload(to, handover),
                 Output::SendEnvelope(to, block) => self.send_envelope(to, &block),
@@ -518,7 +532,7 @@ impl Driver {
             return None;
         }
 
-        let (bytes, message) = self.consensus.sign(draft, self.local.node_key())?;
+        let (bytes, message) = self.consensus.sign(&self.spec, draft, self.local.node_key())?;
         self.network.send(self.local.peers(), CONSENSUS_PROTOCOL, bytes);
         Some(message)
     }
@@ -537,8 +551,14 @@ impl Driver {
             // An announcement can take a whole slot, which must not delay a shutdown.
             let is_announcement = matches!(request.query, BeaconRequest::Announce(_));
             // If the channel is full, the workflow's alarm hands the payload over a little later.
-            let on_refused =
-                |slot| _ = results.try_send(TaskResult::Input(Input::PayloadRefused(slot)));
+            let on_refused = |duty: Duty| {
+                let refused = if duty.kind == DutyKind::Payload {
+                    Input::PayloadRefused
+                } else {
+                    Input::BlockRefused
+                };
+                _ = results.try_send(TaskResult::Input(refused(duty.slot)));
+            };
             let reply = tokio::select! {
                 reply = beacon.answer_and_report(request, clock::now(), &on_refused) => reply,
                 () = results.closed(), if is_announcement => return,
@@ -614,6 +634,9 @@ impl Driver {
                 bytes,
             } => {
                 return self.receive_partials(from, protocol, &bytes);
+            }
+            Event::Message { from, protocol: PARTS_PROTOCOL, bytes } => {
+                return self.receive_parts(from, &bytes);
             }
             Event::Message { from, protocol: PAYLOAD_PROTOCOL, bytes } => {
                 return self.receive_payload_message(from, &bytes);
@@ -756,7 +779,7 @@ impl Driver {
         let me = self.local.me();
         // A QBFT vote with our signature that we never sent means that a duplicate node has our
         // key.
-        if via != me && self.consensus.guard.shows_duplicate_key(me, &message) {
+        if via != me && self.consensus.guard.shows_duplicate_key(&self.spec, me, &message) {
             let (protocols, node) = self.protocols_with_context(tasks);
             protocols.peer_info.report_unknown_signature(&node);
         }

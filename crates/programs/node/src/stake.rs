@@ -87,6 +87,7 @@ impl Host for StakeHost {
             gloas_ms: network
                 .and_then(|network| network.gloas_from_ms.or_else(|| built_in_gloas_ms(network))),
             heze_ms: network.and_then(|_| view.fork_start_ms(hearth_types::ForkName::Heze)),
+            izar_ms: network.and_then(|network| network.izar_from_ms),
             unknown_fork_ms: network.and_then(|network| network.unknown_from_ms),
             network: view.network_name(),
             beacon_urls: view.beacons.iter().map(|beacon| beacon.url.clone()).collect(),

@@ -164,8 +164,6 @@ pub struct Chain {
     payloads: payloads::Payloads,
     preferences: preferences::PreferencesPool,
     slashed: slashed::Slashed,
-    /// Whether Izar's rules apply from the end of the fork schedule on.
-    has_izar: bool,
     /// The slot and sender of each transaction.
     senders: Vec<(Slot, hearth_types::ExecutionAddress)>,
     /// Contract event logs that the execution client serves, such as SSV's. The two request
@@ -206,7 +204,6 @@ impl Chain {
             payloads: payloads::Payloads::default(),
             preferences: preferences::PreferencesPool::default(),
             slashed: slashed::Slashed::default(),
-            has_izar: false,
             senders: Vec::new(),
             logs: Vec::new(),
         }

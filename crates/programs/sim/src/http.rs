@@ -475,13 +475,9 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         entries.insert(format!("{name}_FORK_VERSION"), json!(fork.version));
         entries.insert(format!("{name}_FORK_EPOCH"), json!(fork.epoch));
     }
-    // Announce the end of the schedule as Izar, the first fork that the node doesn't know.
+    // Announce the end of the schedule as a fork that the node doesn't know.
     if spec.forks.horizon() != Epoch::FAR_FUTURE {
-        entries.insert("IZAR_FORK_EPOCH".to_owned(), json!(spec.forks.horizon()));
-    }
-    if let Some(epoch) = chain.izar() {
-        entries.insert("IZAR_FORK_EPOCH".to_owned(), json!(epoch));
-        entries.insert("IZAR_FORK_VERSION".to_owned(), json!(izar::FORK_VERSION));
+        entries.insert("UNKNOWN_FORK_EPOCH".to_owned(), json!(spec.forks.horizon()));
     }
     data(Value::Object(entries))
 }
@@ -491,7 +487,6 @@ async fn fork_schedule(State(chain): State<SharedChain>) -> Response {
     let mut previous = None;
     let named = chain.spec().forks.forks().iter().map(|fork| (fork.version, fork.epoch));
     let forks: Vec<Value> = named
-        .chain(chain.izar().map(|epoch| (izar::FORK_VERSION, epoch)))
         .map(|(version, epoch)| {
             let before = previous.replace(version).unwrap_or(version);
             json!({ "previous_version": before, "current_version": version, "epoch": epoch })
@@ -749,7 +744,7 @@ async fn block(State(chain): State<SharedChain>, Path(id): Path<String>) -> Resp
     let has_vote = |place| members.iter().any(|member| member.places.contains(&place));
     let sync_bits: Vec<bool> = (0..chain.spec().preset.sync_committee_size).map(has_vote).collect();
 
-    let (payload_field, payload) = if chain.has_envelopes(slot) {
+    let (payload_field, payload) = if chain.spec().is_gloas(slot) {
         ("signed_execution_payload_bid", payloads::bid(&chain, slot))
     } else {
         (
@@ -779,7 +774,7 @@ async fn block(State(chain): State<SharedChain>, Path(id): Path<String>) -> Resp
 async fn envelope(State(shared): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
     let head = shared.own_head();
     let chain = shared.lock();
-    if !chain.has_envelopes(slot) {
+    if !chain.spec().is_gloas(slot) {
         return refuse(StatusCode::BAD_REQUEST, "there are no envelopes before Gloas");
     }
     if slot >= head || !chain.has_payload(slot) {

@@ -2775,7 +2775,9 @@ export type NetworkView = { name: string,
  * one. Nothing is signed from then on. */
   unknown_from_ms: number | null,
   /** Start of Gloas, if the beacon nodes have scheduled it. */
-  gloas_from_ms?: number, };
+  gloas_from_ms?: number,
+  /** Start of Izar, if it's scheduled. Where beacon nodes differ, the earliest date counts. */
+  izar_from_ms?: number, };
 
 export type NetworkVotes = {
   /** Validators whose attestation is in the first block after the slot. */

@@ -221,6 +221,10 @@ pub struct NetworkView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub gloas_from_ms: Option<u64>,
+    /// Start of Izar, if it's scheduled. Where beacon nodes differ, the earliest date counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub izar_from_ms: Option<u64>,
 }
 
 /// Cluster in the node's folder that does not run.

@@ -33,6 +33,7 @@ pub(crate) enum OptionalRoute {
     HeadV2Topic,
     HeadTopic,
     Registrations,
+    HeadersFromIzar,
 }
 
 impl OptionalRoute {
@@ -51,6 +52,8 @@ impl OptionalRoute {
             Self::HeadV2Topic | Self::HeadTopic => *status == 400,
             // Nothing in this request can be invalid, except for the endpoint itself.
             Self::Registrations if *status == 400 => true,
+            // A 404 is about the block.
+            Self::HeadersFromIzar => matches!(status, 500 | 501),
             // Lighthouse answers 400 for an unknown version of a known route.
             _ => {
                 matches!(status, 404 | 405 | 410 | 501)

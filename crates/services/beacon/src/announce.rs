@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hearth_duties::{Announcement, BeaconFailure};
-use hearth_types::ChainSpec;
+use hearth_types::{ChainSpec, Slot};
 use tokio::time::{Instant, sleep};
 
 use crate::absent_routes::OptionalRoute;
@@ -23,10 +23,22 @@ impl BeaconNodes {
         &self,
         deadline: Instant,
         announcement: &Announcement,
-        is_gloas: bool,
+        now: Slot,
     ) -> Result<(), BeaconFailure> {
+        let is_gloas = self.spec.is_gloas(now);
         let send = |limits| self.announce_to_all(limits, announcement, is_gloas);
         match announcement {
+            // Izar has no sync committee, and no builder API.
+            Announcement::SyncMembers { .. } | Announcement::Registrations(_)
+                if self.spec.is_izar(now) =>
+            {
+                Ok(())
+            }
+            Announcement::Builders(all)
+                if all.iter().any(|it| self.spec.is_izar(it.auth.message.slot)) =>
+            {
+                Ok(())
+            }
             Announcement::Registrations(_) if !self.proposals.builder => Ok(()),
             Announcement::Preferences(_) => repeat_preferences(deadline, send).await,
             _ => send(Limits::until(deadline)).await,

@@ -1,6 +1,6 @@
 //! Fetches validators' balances and duties for the statistics, which show the owner their earnings
 //! and comparisons. Nothing here is used to perform a duty. From an unknown fork on, the lists of
-//! duties are empty.
+//! duties are empty. From Izar on, a duty has the request key of the validator's new key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -164,7 +164,7 @@ impl BeaconNodes {
         epoch: Epoch,
         validators: &[ValidatorIndex],
     ) -> Result<Vec<SyncDuty>, BeaconFailure> {
-        if !self.spec.has_duties_in(epoch) {
+        if !self.spec.has_bls_duties_in(epoch) {
             return Ok(Vec::new());
         }
         self.query(None, |node: Arc<BeaconNode>| async move {

@@ -135,10 +135,12 @@ impl BeaconNode {
     ) -> Option<UnchangedSpan> {
         let UnchangedSpan { newest: last, until } = span?;
         let head = self.header(BlockId::Head).await.ok()??;
+        // Izar empties the queue without a request in any block.
+        let until = until.min(spec.bls_horizon());
         if spec.epoch_of(head.slot) >= until || head.slot > last.slot.saturating_add(MAX_SLOTS) {
             return None;
         }
-        let fork = spec.forks.at(spec.epoch_of(head.slot)).ok()?.name;
+        let fork = spec.fork_at(head.slot).ok()?;
 
         // Follow parent roots from the head back to the last block that was checked.
         let walk = async {

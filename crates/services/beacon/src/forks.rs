@@ -4,7 +4,7 @@
 
 use hearth_types::{Epoch, ForkName, ForkSchedule, ScheduledFork};
 
-use crate::network::{find_fork, first_difference};
+use crate::network::{find_fork, first_difference, without_overtaken};
 use crate::status::NodeStatus;
 
 /// A fork schedule that should replace the one that Hearth is using.
@@ -29,10 +29,10 @@ pub fn fork_change(ours: &ForkSchedule, statuses: &[NodeStatus], now: Epoch) -> 
     let usable = statuses.iter().filter(|status| status.usable());
     let announced: Vec<&ForkSchedule> = usable.filter_map(|status| status.forks.as_ref()).collect();
     let begun = |name| find_fork(ours, name).filter(|own| own.epoch <= now);
-    let forks: Vec<ScheduledFork> = ForkName::ALL
+    let forks = ForkName::ALL
         .into_iter()
-        .filter_map(|name| begun(name).or_else(|| most_common(&announced, name)))
-        .collect();
+        .filter_map(|name| begun(name).or_else(|| most_common(&announced, name)));
+    let forks = without_overtaken(forks, now);
 
     // Use the earliest horizon. Once ours has been reached, it can't move to a later epoch. But if
     // it comes from the cache of an older version, that fork may have a name now.

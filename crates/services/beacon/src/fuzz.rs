@@ -7,7 +7,8 @@ use std::sync::LazyLock;
 use hearth_duties::ValidatorRecord;
 use hearth_types::{
     AggregatedAttestation, AttestationData, AttesterDuty, ChainSpec, CommitteeIndex, Epoch,
-    PayloadStatus, ProposerDuty, PtcDuty, Root, Slot, SyncContribution, SyncDuty, ValidatorIndex,
+    ForkName, PayloadStatus, ProposerDuty, PtcDuty, Root, Slot, SyncContribution, SyncDuty,
+    ValidatorIndex,
 };
 use serde::de::DeserializeOwned;
 
@@ -122,7 +123,7 @@ fn about_the_chain(body: &[u8], chain: &Chain, errors: &mut ReadErrors) {
 fn about_duties(body: &[u8], spec: &ChainSpec, errors: &mut ReadErrors) {
     let epoch = Epoch::new(4);
     let asked = [7, 12].map(ValidatorIndex::new);
-    if let Some(duties) = errors.data::<Vec<AttesterDuty>>(body) {
+    if let Some(duties) = errors.note(wire::duties::<AttesterDuty>(body)) {
         errors.note(check::attester_duties(spec, epoch, &asked, duties));
     }
     if let Some(duties) = errors.data::<Vec<SyncDuty>>(body) {
@@ -161,10 +162,10 @@ fn about_blocks(
     Chain { committees, block, spec, .. }: &Chain,
     errors: &mut ReadErrors,
 ) {
-    for fork in [hearth_types::ForkName::Fulu, hearth_types::ForkName::Gloas] {
+    for fork in [ForkName::Fulu, ForkName::Gloas, ForkName::Izar] {
         errors.note(ssz::block(&spec.preset, fork, body));
     }
-    errors.note(ssz::envelope(&spec.preset, hearth_types::ForkName::Gloas, body));
+    errors.note(ssz::envelope(&spec.preset, ForkName::Gloas, body));
     errors.data::<RootData>(body);
     errors.data::<published_payload::EnvelopeData>(body);
     if let Some(header) = errors.data::<HeaderData>(body) {
@@ -173,7 +174,7 @@ fn about_blocks(
     if let Some(block) = errors.data::<BlockData>(body).map(Block::from) {
         let places = CommitteePositions::find_in_committees(committees, |_| true);
         for attestation in &block.attestations {
-            errors.note(attestation.attesters(&places));
+            errors.note(attestation.leaves_by_attester(&places));
         }
     }
     if let Some(committees) = errors.data::<Vec<Committee>>(body) {

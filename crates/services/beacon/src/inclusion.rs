@@ -152,6 +152,20 @@ impl BlockAttestation {
         Ok(attesters)
     }
 
+    /// Pairs each attester with the leaf of its signature, from Izar on. `everyone` must have all
+    /// members of the committees. Returns nothing unless each attester has one signature.
+    pub fn leaves_by_attester(
+        &self,
+        everyone: &CommitteePositions,
+    ) -> Result<Vec<(ValidatorIndex, u32)>, NotCounted> {
+        let mut attesters = self.attesters(everyone)?;
+        if attesters.len() != self.leaves.len() {
+            return Ok(Vec::new());
+        }
+        attesters.sort_unstable();
+        Ok(attesters.into_iter().zip(self.leaves.iter().copied()).collect())
+    }
+
     /// Returns the committees that `committee_bits` selects, after checking that there is exactly
     /// one aggregation bit for each of their members.
     fn committees<'a>(
@@ -296,6 +310,7 @@ mod tests {
                 attestations,
                 payload: None,
                 sync_bits: None,
+                leaf: None,
             };
             assert_eq!(places.attested_in(&block, Slot::new(9)), expected, "{name}");
         }

@@ -139,7 +139,7 @@ pub use log_scanner::{
     LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder,
 };
 pub use network::{Difference, UnsupportedFork, unsupported_forks};
-pub use node::BeaconNode;
+pub use node::{BeaconNode, DRAFT_MISMATCH};
 pub use nodes::{BeaconNodes, ChainEvent, Proposals};
 pub use old_states::RECENT_EPOCHS;
 pub use proxy::ProxyResponse;
@@ -147,7 +147,7 @@ pub use queue_entries::{PendingConsolidation, PendingWithdrawal};
 pub use queue_reads::PendingDeposit;
 pub use reader::{
     AttestationQuery, AttestationReport, BlockReadRequest, BlockReadResponse, BlockReadSchedule,
-    ChainSource, DoppelgangerEvidence, ReadFailure, SearchDepth, reader_timeout,
+    ChainSource, DoppelgangerEvidence, ReadFailure, SearchDepth, UsedLeaf, reader_timeout,
 };
 pub use registrations::{PqRegistration, RegistrationQuery, Registrations};
 pub use retry::duty_backoff;

@@ -273,6 +273,9 @@ pub(crate) fn optional_value<T: std::str::FromStr>(
 /// only one side knows, because an older node doesn't know the newest fork, and a disagreement
 /// about a fork after `reached`, because that fork can still be moved.
 ///
+/// Izar's date never makes two networks. A node that has missed a postponement must not keep the
+/// owner from registering a key or exiting, and those decisions need every node's date.
+///
 /// Errors: the difference that makes them two networks.
 pub(crate) fn agree_until(
     ours: &ChainSpec,
@@ -298,7 +301,7 @@ pub(crate) fn agree_until(
         let theirs = theirs.slots_per_epoch();
         return Err(Difference::EpochLength { ours, theirs });
     }
-    for name in ForkName::ALL {
+    for name in ForkName::ALL.into_iter().filter(|name| *name != ForkName::Izar) {
         if let (Some(ours), Some(theirs)) =
             (find_fork(&ours.forks, name), find_fork(&theirs.forks, name))
             && ours != theirs
@@ -311,7 +314,7 @@ pub(crate) fn agree_until(
 }
 
 /// Merges two nodes' descriptions of the same network. The result has every fork that either knows,
-/// and the earlier of their horizons. If they disagree about a fork after `reached`, `ours` wins.
+/// and the earlier of their horizons. Where they may disagree about a fork, `ours` wins.
 pub(crate) fn merge(
     ours: &ChainSpec,
     theirs: &ChainSpec,
@@ -321,12 +324,27 @@ pub(crate) fn merge(
 
     let forks = ForkName::ALL
         .into_iter()
-        .filter_map(|name| find_fork(&ours.forks, name).or(find_fork(&theirs.forks, name)))
-        .collect();
+        .filter_map(|name| find_fork(&ours.forks, name).or(find_fork(&theirs.forks, name)));
+    let forks = without_overtaken(forks, reached);
     let horizon = ours.forks.horizon().min(theirs.forks.horizon());
     let mut both = ours.clone();
     both.forks = ForkSchedule::new(forks, horizon)?;
     Ok(both)
+}
+
+/// Leaves out each fork after `reached` that would start before its predecessor. With dates from
+/// several nodes, one may have postponed the predecessor and have no date for that fork yet.
+pub(crate) fn without_overtaken(
+    forks: impl Iterator<Item = ScheduledFork>,
+    reached: Epoch,
+) -> Vec<ScheduledFork> {
+    let mut kept: Vec<ScheduledFork> = Vec::new();
+    for fork in forks {
+        if fork.epoch <= reached || kept.last().is_none_or(|before| before.epoch <= fork.epoch) {
+            kept.push(fork);
+        }
+    }
+    kept
 }
 
 /// Returns the first epoch in which two schedules have different rules, or [`Epoch::FAR_FUTURE`] if
@@ -458,36 +476,66 @@ mod tests {
     fn schedule_ends_at_the_first_unknown_fork() {
         for (name, changes, expected) in [
             ("none scheduled", vec![], Epoch::FAR_FUTURE),
-            ("the next fork", vec![("IZAR_FORK_EPOCH", Some(json!("9")))], Epoch::new(9)),
+            ("the next fork", vec![("NEXT_FORK_EPOCH", Some(json!("9")))], Epoch::new(9)),
             (
                 "the earlier of two",
-                vec![("X_FORK_EPOCH", Some(json!("7"))), ("IZAR_FORK_EPOCH", Some(json!("9")))],
+                vec![("X_FORK_EPOCH", Some(json!("7"))), ("NEXT_FORK_EPOCH", Some(json!("9")))],
                 Epoch::new(7),
             ),
-            ("already there", vec![("IZAR_FORK_EPOCH", Some(json!("0")))], Epoch::new(0)),
+            ("already there", vec![("NEXT_FORK_EPOCH", Some(json!("0")))], Epoch::new(0)),
             ("a name of its own", vec![("X_Y_FORK_EPOCH", Some(json!("3")))], Epoch::new(3)),
         ] {
             assert_eq!(chain(&changes).unwrap().forks.horizon(), expected, "{name}");
         }
     }
 
-    #[test]
-    fn heze_is_supported_and_izar_is_not() {
-        let changes = [
-            ("HEZE_FORK_EPOCH", Some(json!("9"))),
+    fn heze_and_izar(heze: &str, izar: &str) -> [(&'static str, Option<Value>); 5] {
+        [
+            ("HEZE_FORK_EPOCH", Some(json!(heze))),
             ("HEZE_FORK_VERSION", Some(json!("0x08000042"))),
-            ("IZAR_FORK_EPOCH", Some(json!("12"))),
-        ];
+            ("IZAR_FORK_EPOCH", Some(json!(izar))),
+            ("IZAR_FORK_VERSION", Some(json!("0x09000042"))),
+            ("NEXT_FORK_EPOCH", Some(json!("50"))),
+        ]
+    }
+
+    #[test]
+    fn heze_and_izar_are_supported_and_the_fork_after_them_is_not() {
+        let changes = heze_and_izar("9", "12");
         let forks = chain(&changes).unwrap().forks;
-        let heze = forks.at(Epoch::new(11)).unwrap();
-        assert_eq!((heze.name, heze.version.to_string()), (ForkName::Heze, "0x08000042".into()));
-        assert_eq!(forks.horizon(), Epoch::new(12));
+        for (epoch, name, version) in
+            [(11, ForkName::Heze, "0x08000042"), (12, ForkName::Izar, "0x09000042")]
+        {
+            let fork = forks.at(Epoch::new(epoch)).unwrap();
+            assert_eq!((fork.name, fork.version.to_string()), (name, version.into()));
+        }
+        assert_eq!(forks.horizon(), Epoch::new(50));
 
         let config = with(&changes);
-        let izar = UnsupportedFork { epoch: Epoch::new(12), name: Some("Izar".into()) };
-        assert_eq!(unsupported_forks(&config).unwrap()[0], izar);
-        assert_eq!(unsupported_fork_name(&config, izar.epoch), izar.name);
-        assert_eq!(unsupported_fork_name(&config, Epoch::new(11)), None);
+        let next = UnsupportedFork { epoch: Epoch::new(50), name: Some("Next".into()) };
+        assert_eq!(unsupported_forks(&config).unwrap()[0], next);
+        assert_eq!(unsupported_fork_name(&config, next.epoch), next.name);
+        assert_eq!(unsupported_fork_name(&config, Epoch::new(12)), None);
+    }
+
+    #[test]
+    fn node_with_another_date_for_izar_stays_on_our_network() {
+        for (name, ours, theirs, reached, agrees_until, izar) in [
+            ("only they have it", ("9", FAR), ("9", "12"), 6, 12, Some(12)),
+            ("they have missed a postponement", ("9", "30"), ("9", "12"), 20, 12, Some(30)),
+            ("they have missed one of Heze too", ("20", FAR), ("9", "12"), 6, 9, None),
+        ] {
+            let [ours, theirs] =
+                [ours, theirs].map(|(heze, izar)| chain(&heze_and_izar(heze, izar)).unwrap());
+            let reached = Epoch::new(reached);
+            assert_eq!(
+                agree_until(&ours, &theirs, reached),
+                Ok(Epoch::new(agrees_until)),
+                "{name}"
+            );
+            let both = merge(&ours, &theirs, reached).unwrap();
+            assert_eq!(both.izar().map(|izar| izar.epoch.get()), izar, "{name}");
+        }
     }
 
     #[test]
@@ -577,17 +625,17 @@ mod tests {
 
     #[test]
     fn nodes_agree_up_to_the_first_fork_that_only_one_knows() {
-        let izar = |epoch: &str| vec![("IZAR_FORK_EPOCH", Some(json!(epoch)))];
+        let next = |epoch: &str| vec![("NEXT_FORK_EPOCH", Some(json!(epoch)))];
         let gloas = |epoch: &str| vec![("GLOAS_FORK_EPOCH", Some(json!(epoch)))];
         let reached = Epoch::new(6);
         let no_fulu = vec![("FULU_FORK_EPOCH", None)];
         for (name, ours, theirs, expected) in [
             ("equal", vec![], vec![], Some(Epoch::FAR_FUTURE)),
-            ("both expect izar", izar("9"), izar("9"), Some(Epoch::FAR_FUTURE)),
-            ("one expects izar", vec![], izar("9"), Some(Epoch::new(9))),
-            ("at different epochs", izar("7"), izar("9"), Some(Epoch::new(7))),
+            ("both expect a next one", next("9"), next("9"), Some(Epoch::FAR_FUTURE)),
+            ("one expects a next one", vec![], next("9"), Some(Epoch::new(9))),
+            ("at different epochs", next("7"), next("9"), Some(Epoch::new(7))),
             ("one does not know fulu", no_fulu.clone(), vec![], Some(Epoch::new(4))),
-            ("nor izar", no_fulu, izar("3"), Some(Epoch::new(3))),
+            ("nor a next one", no_fulu, next("3"), Some(Epoch::new(3))),
             ("fulu at another epoch", vec![], vec![("FULU_FORK_EPOCH", Some(json!("5")))], None),
             (
                 "fulu of another version",

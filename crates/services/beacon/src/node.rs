@@ -17,7 +17,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, Epoch, ForkName, Root, SingleAttestation, Slot,
-    ValidatorIndex,
+    ValidatorIndex, ValidatorSignature,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -39,6 +39,7 @@ use crate::url::{NodeUrl, RedactedUrl};
 use crate::validator_lookup::StoredIndices;
 use crate::wire::{self, Block, Committee, Config, Genesis, ScheduleEntry, Syncing};
 pub(crate) use identity::Identity;
+pub use payload::DRAFT_MISMATCH;
 pub(crate) use service::{BlockOrder, PROPOSERS, is_already_known};
 
 /// One beacon node. Its methods return data that was decoded and checked against the request.
@@ -272,7 +273,7 @@ impl BeaconNode {
     ) -> Result<Vec<AttesterDuty>, BeaconError> {
         let route = per_validator(DUTIES, validators.len());
         let path = format!("/eth/v1/validator/duties/attester/{epoch}");
-        let duties = self.post(route, &path, &validators, wire::verified_data).await?;
+        let duties = self.post(route, &path, &validators, wire::duties).await?;
         check::attester_duties(spec, epoch, validators, duties)
             .map_err(|wrong| self.wrong_answer_error(DUTIES, wrong))
     }
@@ -328,9 +329,9 @@ impl BeaconNode {
     pub async fn submit_attestations(
         &self,
         fork: ForkName,
-        attestations: &[SingleAttestation],
+        attestations: &[SingleAttestation<ValidatorSignature>],
     ) -> Result<Vec<Rejection>, BeaconError> {
-        self.submit_batch(POOL, attestations, Some(fork)).await
+        self.submit_signed(POOL, attestations, fork, SingleAttestation::to_ssz).await
     }
 
     /// `GET beacon/blocks/{id}` in JSON, for a caller that doesn't have the chain's parameters to

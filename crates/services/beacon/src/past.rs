@@ -27,7 +27,7 @@ impl BeaconNode {
         let body =
             self.http().post(route, &path, json(&[validator]), None, SLOW_STATE_THRESHOLD).await?;
         let duties: Vec<AttesterDuty> =
-            wire::verified_data(&body).map_err(|problem| self.http().error(route, problem))?;
+            wire::duties(&body).map_err(|problem| self.http().error(route, problem))?;
         let duties = check::attester_duties(spec, epoch, &[validator], duties);
         let duties = duties.map_err(|wrong| self.wrong_answer_error(DUTIES, wrong))?;
         let Some(slot) = duties.first().map(|duty| duty.slot) else { return Ok(None) };
@@ -47,7 +47,7 @@ impl BeaconNode {
 
 impl BeaconNodes {
     /// Returns the slot in which a validator had to attest in a past epoch, and all committees of
-    /// that slot. `None` if the validator wasn't active then.
+    /// that slot. `None` if the validator had no duty then.
     ///
     /// Errors: also if no node has the states of that time.
     pub async fn past_duty(

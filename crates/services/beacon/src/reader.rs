@@ -14,6 +14,7 @@
 //! watch      when a runner reads
 //! request    one read: blocks from each beacon node in turn, then rewards as a fallback
 //! votes      the search through duties, committees and blocks, and the rule for silence
+//! proposals  the validators' own blocks from Izar on, for the leaves that they've used
 //! links      parent roots from the head back, which reveal empty slots and reorgs
 //! source     the requests that a read makes, as a trait, so that simulations run the same code
 //! http       that trait for a real beacon node, with caches that all its readers share
@@ -28,6 +29,7 @@
 mod by_slot;
 mod http;
 mod links;
+mod proposals;
 mod query;
 mod request;
 mod source;
@@ -35,7 +37,7 @@ mod votes;
 mod watch;
 
 pub use query::{
-    AttestationQuery, AttestationReport, DoppelgangerEvidence, ReadFailure, SearchDepth,
+    AttestationQuery, AttestationReport, DoppelgangerEvidence, ReadFailure, SearchDepth, UsedLeaf,
 };
 pub use request::{BlockReadRequest, BlockReadResponse};
 pub use source::{ChainSource, reader_timeout};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::{Either, select};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse, RequestWithDeadline};
-use hearth_types::{BuilderPreferences, Proposal, SignatureBytes, Slot, UnixMillis};
+use hearth_types::{BuilderPreferences, Duty, Epoch, Proposal, RandaoReveal, Slot, UnixMillis};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
@@ -18,6 +18,7 @@ use crate::block_id::BlockId;
 use crate::fallback::FALLBACK_DELAY;
 use crate::node::{BeaconNode, BlockOrder, DUTIES};
 use crate::nodes::{BeaconNodes, Proposals};
+use crate::submit::removed_by_izar;
 use crate::wire::BlockHeader;
 
 /// The `builder_boost_factor` that picks whichever payload pays more, the builder's or the node's.
@@ -37,13 +38,16 @@ impl BeaconNodes {
         self.answer_and_report(asked, now, &|_| ()).await
     }
 
-    /// Like [`Self::answer`], but calls `on_payload_refused` while the beacon nodes keep refusing
-    /// a slot's payload. The retries continue.
+    /// Like [`Self::answer`], but calls `on_refused` when another operator should publish what this
+    /// one holds, and again after each further failure. The retries continue.
+    ///
+    /// That's a payload that the beacon nodes keep refusing, or a block of Izar that each of them
+    /// has failed to take once.
     pub async fn answer_and_report(
         &self,
         asked: RequestWithDeadline,
         now: UnixMillis,
-        on_payload_refused: &(dyn Fn(Slot) + Sync),
+        on_refused: &(dyn Fn(Duty) + Sync),
     ) -> BeaconResponse {
         let budget = Duration::from_millis(asked.until.millis_since(now)).min(MAX_REQUEST_TIME);
         let deadline = Instant::now() + budget;
@@ -65,10 +69,12 @@ impl BeaconNodes {
                 }
                 let validators = &validators;
                 let ask = |node: Arc<BeaconNode>| async move {
-                    node.record_duty_outcome(
-                        DUTIES,
-                        node.attester_duties(spec, epoch, validators).await,
-                    )
+                    let duties = node.attester_duties(spec, epoch, validators).await;
+                    if self.may_be_too_early(epoch, now) {
+                        duties
+                    } else {
+                        node.record_duty_outcome(DUTIES, duties)
+                    }
                 };
                 BeaconResponse::AttesterDuties {
                     epoch,
@@ -81,9 +87,7 @@ impl BeaconNodes {
             },
             BeaconRequest::Submit { duty, finished } => {
                 let validators = finished.count();
-                let outcome = self
-                    .submit_finished(deadline, now, duty.slot, finished, on_payload_refused)
-                    .await;
+                let outcome = self.submit_finished(deadline, now, duty, finished, on_refused).await;
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
             BeaconRequest::ProposerDuties { epoch } => {
@@ -93,7 +97,11 @@ impl BeaconNodes {
                     // other epoch isn't held against the node.
                     let is_current =
                         spec.slot_at(now).is_some_and(|slot| spec.epoch_of(slot) == epoch);
-                    if is_current { node.record_duty_outcome("proposers", duties) } else { duties }
+                    if is_current && !self.may_be_too_early(epoch, now) {
+                        node.record_duty_outcome("proposers", duties)
+                    } else {
+                        duties
+                    }
                 };
                 BeaconResponse::ProposerDuties {
                     epoch,
@@ -101,11 +109,19 @@ impl BeaconNodes {
                 }
             }
             BeaconRequest::Block { slot, randao_reveal, builders_until, builders } => {
+                // No builder API takes Izar's signatures, so its bids only come by gossip.
+                let builders = if spec.is_izar(slot) { Vec::new() } else { builders };
                 let builder_round = builders_until
                     .map(|until| (Duration::from_millis(until.millis_since(now)), builders));
                 let proposal =
                     self.block_to_propose(deadline, slot, randao_reveal, builder_round).await;
                 BeaconResponse::Block { slot, proposal }
+            }
+            BeaconRequest::Aggregates { data, .. } if spec.is_izar(data.slot) => {
+                BeaconResponse::Aggregates { slot: data.slot, aggregates: Err(removed_by_izar()) }
+            }
+            BeaconRequest::Contributions { slot, .. } if spec.is_izar(slot) => {
+                BeaconResponse::Contributions { slot, contributions: Err(removed_by_izar()) }
             }
             BeaconRequest::Aggregates { data, committees } => {
                 let data = &data;
@@ -133,11 +149,11 @@ impl BeaconNodes {
                 BeaconResponse::Contributions { slot, contributions }
             }
             BeaconRequest::Announce(announcement) => {
-                let is_gloas = spec.is_gloas(spec.slot_at(now).unwrap_or_default());
-                BeaconResponse::Announced(self.announce(deadline, &announcement, is_gloas).await)
+                let slot = spec.slot_at(now).unwrap_or_default();
+                BeaconResponse::Announced(self.announce(deadline, &announcement, slot).await)
             }
             BeaconRequest::SyncDuties { epoch, validators } => {
-                if validators.is_empty() {
+                if validators.is_empty() || spec.is_izar(spec.first_slot(epoch)) {
                     return BeaconResponse::SyncDuties { epoch, duties: Ok(Vec::new()) };
                 }
                 let validators = &validators;
@@ -184,18 +200,28 @@ impl BeaconNodes {
         }
     }
 
+    /// Whether a healthy node may still refuse the duties of `epoch` at `now`. It doesn't serve any
+    /// of Izar before the fork, and may reach the fork a moment after we do.
+    fn may_be_too_early(&self, epoch: Epoch, now: UnixMillis) -> bool {
+        let spec = &self.spec;
+        spec.izar().is_some_and(|izar| {
+            izar.epoch <= epoch && now < spec.slot_start(spec.first_slot(izar.epoch).next())
+        })
+    }
+
     /// Requests a block to propose. If builders may be used for this block, `builders` has how long
     /// to wait for their block, and which builders the node should ask directly.
     async fn block_to_propose(
         &self,
         deadline: Instant,
         slot: Slot,
-        randao_reveal: SignatureBytes,
+        randao_reveal: RandaoReveal,
         builders: Option<(Duration, Vec<BuilderPreferences>)>,
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let Proposals { graffiti, builder } = self.proposals;
         let patience = self.nodes.first().map(|node| node.timeouts().submit);
         let request_block = async |builder_boost, builders, fallback_delay, last_retry| {
+            let randao_reveal = randao_reveal.clone();
             let order = BlockOrder { slot, randao_reveal, graffiti, builder_boost, builders };
             let ask = |node: Arc<BeaconNode>| {
                 let order = order.clone();

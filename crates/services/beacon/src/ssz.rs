@@ -4,11 +4,12 @@
 //! Only the fields that Hearth needs are read. A [`Shape`] describes the layout of a container, and
 //! `part` finds a field in it by name.
 //!
-//! Source: consensus-specs, `beacon-chain.md` of electra and gloas, "Containers".
+//! Source: consensus-specs, `beacon-chain.md` of electra, gloas and izar, "Containers".
 
 use hearth_types::{
     AttestationData, Checkpoint, CommitteeIndex, Epoch, ExecutionAddress, ForkName, Gwei, Part,
     Preset, Root, Shape, ShapeError, SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey,
+    ValidatorSignature,
 };
 
 use crate::queue_entries::{PendingConsolidation, PendingWithdrawal};
@@ -91,7 +92,12 @@ pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<Blo
         BlockPayload::Included(withdrawals(preset, body.part(preset, "execution_payload")?)?)
     };
     let attestations = body.part(preset, "attestations")?.items(preset)?;
-    let sync_bits = body.part(preset, "sync_aggregate")?.part(preset, "sync_committee_bits")?;
+    let sync_bits = if fork >= ForkName::Izar {
+        None
+    } else {
+        let aggregate = body.part(preset, "sync_aggregate")?;
+        Some(aggregate.part(preset, "sync_committee_bits")?.bytes().to_vec())
+    };
 
     Ok(Block {
         slot: Slot::new(number(preset, message, "slot")?),
@@ -99,10 +105,11 @@ pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<Blo
         parent_root: root(preset, message, "parent_root")?,
         attestations: attestations
             .into_iter()
-            .map(|item| attestation(preset, item))
+            .map(|item| attestation(preset, fork, item))
             .collect::<Result<_, _>>()?,
-        sync_bits: Some(sync_bits.bytes().to_vec()),
+        sync_bits,
         payload: Some(payload),
+        leaf: leaf(Shape::signed_block(fork).part(preset, bytes, "signature")?),
     })
 }
 
@@ -125,12 +132,25 @@ fn fee_recipient(preset: &Preset, container: Part<'_>) -> Result<ExecutionAddres
     container.part(preset, "fee_recipient")?.array().map(ExecutionAddress::new)
 }
 
-fn attestation(preset: &Preset, attestation: Part<'_>) -> Result<BlockAttestation, ShapeError> {
+fn leaf(signature: Part<'_>) -> Option<u32> {
+    ValidatorSignature::from_bytes(signature.bytes())?.leaf()
+}
+
+fn attestation(
+    preset: &Preset,
+    fork: ForkName,
+    attestation: Part<'_>,
+) -> Result<BlockAttestation, ShapeError> {
     let bits = attestation.part(preset, "aggregation_bits")?.bytes();
     if bits.len() > MAX_BIT_BYTES {
         return Err(ShapeError { what: "aggregation_bits" });
     }
 
+    let signatures = if fork >= ForkName::Izar {
+        attestation.part(preset, "signature")?.items(preset)?
+    } else {
+        Vec::new()
+    };
     let data = attestation.part(preset, "data")?;
     Ok(BlockAttestation {
         data: AttestationData {
@@ -142,6 +162,7 @@ fn attestation(preset: &Preset, attestation: Part<'_>) -> Result<BlockAttestatio
         },
         aggregation_bits: bits.to_vec(),
         committee_bits: attestation.part(preset, "committee_bits")?.bytes().to_vec(),
+        leaves: signatures.into_iter().filter_map(leaf).collect(),
     })
 }
 

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_duties::{BeaconFailure, SignedDuty};
-use hearth_types::{Epoch, ForkName, Slot, UnixMillis};
+use hearth_types::{Duty, Epoch, ForkName, UnixMillis};
 use tokio::time::Instant;
 
 use crate::attempts::{Attempts, Limits};
@@ -27,8 +27,14 @@ struct Submission<'a> {
     /// Whether a rejected message can't become valid by the deadline. That only applies to exits,
     /// where someone may be waiting for the reason.
     is_rejection_final: bool,
-    /// Called after a failure, once every usable node has had [`LASTING_REFUSAL_ATTEMPTS`].
-    on_lasting_refusal: &'a (dyn Fn() + Sync),
+    /// How many failures at every usable node it takes until `on_refused` is called.
+    failures_to_report: usize,
+    on_refused: &'a (dyn Fn() + Sync),
+}
+
+/// The failure of a duty that no longer exists.
+pub(crate) fn removed_by_izar() -> BeaconFailure {
+    BeaconFailure::Refused("the Izar upgrade has removed this duty".to_owned())
 }
 
 impl BeaconNodes {
@@ -37,17 +43,20 @@ impl BeaconNodes {
         &self,
         deadline: Instant,
         now: UnixMillis,
-        slot: Slot,
+        duty: Duty,
         finished: SignedDuty,
-        on_payload_refused: &(dyn Fn(Slot) + Sync),
+        on_refused: &(dyn Fn(Duty) + Sync),
     ) -> Result<(), BeaconFailure> {
+        let slot = duty.slot;
+        let report = || on_refused(duty);
         let epoch = self.spec.epoch_of(slot);
         let is_exit = matches!(finished, SignedDuty::Exits(_));
         let mut submission = Submission {
             limits: Limits::until(deadline),
             epoch,
             is_rejection_final: is_exit,
-            on_lasting_refusal: &|| (),
+            failures_to_report: LASTING_REFUSAL_ATTEMPTS,
+            on_refused: &|| (),
         };
         let scheduled = self.spec.forks.at(epoch);
         let fork = scheduled.map_err(|error| BeaconFailure::Refused(error.to_string()))?.name;
@@ -62,6 +71,17 @@ impl BeaconNodes {
         }
 
         match finished {
+            SignedDuty::Aggregates(_)
+            | SignedDuty::SyncMessages(_)
+            | SignedDuty::Contributions(_)
+            | SignedDuty::Exits(_)
+                if fork >= ForkName::Izar =>
+            {
+                Err(removed_by_izar())
+            }
+            SignedDuty::Block(proposal, _) if !proposal.has_whole_block() => {
+                Err(BeaconFailure::Refused("another operator holds the block".to_owned()))
+            }
             SignedDuty::Attestations(all) => {
                 let submit = |node: Arc<BeaconNode>, batch: Vec<_>| async move {
                     node.submit_attestations(fork, &batch).await
@@ -71,8 +91,13 @@ impl BeaconNodes {
             SignedDuty::Block(proposal, signature) => {
                 submission.limits.patience =
                     self.nodes.first().map(|node| node.publish_response_time(&proposal));
+                // Only this operator has a block of Izar, and it has no time for retries.
+                if fork >= ForkName::Izar {
+                    submission =
+                        Submission { failures_to_report: 1, on_refused: &report, ..submission };
+                }
                 let submit = |node: Arc<BeaconNode>, _| {
-                    let proposal = Arc::clone(&proposal);
+                    let (proposal, signature) = (Arc::clone(&proposal), signature.clone());
                     async move { node.publish_block(&proposal, &signature).await.map(|()| Vec::new()) }
                 };
                 self.submit_until(submission, vec![()], submit).await
@@ -82,14 +107,13 @@ impl BeaconNodes {
                 let wait = Duration::from_millis(wait).min(deadline.duration_since(Instant::now()));
                 let send_by = Instant::now() + wait;
                 let submit = |node: Arc<BeaconNode>, _| {
-                    let proposal = Arc::clone(&proposal);
+                    let (proposal, signature) = (Arc::clone(&proposal), signature.clone());
                     async move {
                         node.publish_payload(&proposal, &signature, send_by).await?;
                         Ok(Vec::new())
                     }
                 };
-                let submission =
-                    Submission { on_lasting_refusal: &|| on_payload_refused(slot), ..submission };
+                let submission = Submission { on_refused: &report, ..submission };
                 self.submit_until(submission, vec![()], submit).await
             }
             SignedDuty::PayloadAttestations(all) => {
@@ -176,7 +200,8 @@ impl BeaconNodes {
         T: Clone,
         Answer: Future<Output = Result<Vec<Rejection>, BeaconError>> + Send + 'static,
     {
-        let Submission { limits, epoch, is_rejection_final, on_lasting_refusal } = submission;
+        let Submission { limits, epoch, is_rejection_final, failures_to_report, on_refused } =
+            submission;
         let unaccepted = Mutex::new(BTreeSet::from_iter(0..entries.len()));
         let unaccepted = || unaccepted.lock().unwrap_or_else(PoisonError::into_inner);
 
@@ -218,8 +243,8 @@ impl BeaconNodes {
                 Some((_, Some(Err(refusal)))) => final_refusal = Some(refusal),
                 Some((_, None)) => {
                     let mut usable = all.clone().filter(|index| self.is_usable(*index, epoch));
-                    if usable.all(|index| attempts.ended(index) >= LASTING_REFUSAL_ATTEMPTS) {
-                        on_lasting_refusal();
+                    if usable.all(|index| attempts.ended(index) >= failures_to_report) {
+                        on_refused();
                     }
                 }
                 Some(_) => {}

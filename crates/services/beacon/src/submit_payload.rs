@@ -8,12 +8,12 @@
 
 use std::time::Duration;
 
-use hearth_types::{Proposal, Root, SignatureBytes};
+use hearth_types::{ForkName, Proposal, ValidatorSignature};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
-use crate::node::{BeaconNode, is_already_known};
+use crate::node::{BeaconNode, is_already_known, none_if_not_found};
 use crate::retry::retry_delays;
 
 /// Pause between requests for the block's header.
@@ -25,12 +25,11 @@ impl BeaconNode {
     pub(crate) async fn publish_payload(
         &self,
         proposal: &Proposal,
-        signature: &SignatureBytes,
+        signature: &ValidatorSignature,
         send_by: Instant,
     ) -> Result<(), BeaconError> {
         if !self.was_refused() {
-            let _timed_out =
-                timeout_at(send_by, self.wait_for_import(proposal.header.root())).await;
+            let _timed_out = timeout_at(send_by, self.wait_for_import(proposal)).await;
         }
         let Err(error) = self.post_envelope(proposal, signature).await else { return Ok(()) };
 
@@ -45,11 +44,18 @@ impl BeaconNode {
         Err(error)
     }
 
-    /// Waits until the node shows a block's header, which may never happen.
-    async fn wait_for_import(&self, block: Root) {
+    /// Waits until the node shows a block, which may never happen.
+    async fn wait_for_import(&self, proposal: &Proposal) {
+        let id = BlockId::Root(proposal.header.root());
         let mut next_delay = retry_delays();
         loop {
-            match self.header(BlockId::Root(block)).await {
+            // From Izar on, a header may cost a download of the whole block.
+            let shown = if proposal.fork >= ForkName::Izar {
+                none_if_not_found(self.block_root(id).await)
+            } else {
+                self.header(id).await.map(|header| header.map(|header| header.root))
+            };
+            match shown {
                 Ok(Some(_)) | Err(BeaconError { problem: Problem::Optimistic, .. }) => return,
                 Ok(None) => sleep(IMPORT_POLL_INTERVAL).await,
                 Err(_) => sleep(next_delay()).await,

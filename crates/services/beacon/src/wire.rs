@@ -11,9 +11,9 @@ use std::ops::Range;
 use hearth_duties::{ActivationStatus, ValidatorRecord};
 use hearth_types::{
     ACTIVATION_BALANCE_GWEI, AttestationData, CommitteeIndex, Epoch, ExecutionAddress, ForkVersion,
-    Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey,
+    Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey, ValidatorSignature, XmssPubkey,
 };
-use serde::de::{DeserializeOwned, Error as _};
+use serde::de::{DeserializeOwned, Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
 use crate::error::{Problem, short};
@@ -97,6 +97,8 @@ pub struct Block {
     pub sync_bits: Option<Vec<u8>>,
     /// Execution payload. `None`: the response has neither withdrawals nor a bid.
     pub payload: Option<BlockPayload>,
+    /// From Izar on, the leaf that the proposer's signature opens.
+    pub leaf: Option<u32>,
 }
 
 /// What a block contains of its execution payload.
@@ -183,6 +185,9 @@ pub struct BlockAttestation {
     /// SSZ bitvector of the chosen committees.
     #[serde(deserialize_with = "hex_bytes")]
     pub committee_bits: Vec<u8>,
+    /// From Izar on, the leaf of each attester's signature, in the order of their validator indices.
+    #[serde(rename = "signature", default, deserialize_with = "leaves")]
+    pub leaves: Vec<u32>,
 }
 
 /// One committee of one slot.
@@ -232,6 +237,20 @@ pub(crate) fn verified_data<T: DeserializeOwned>(body: &[u8]) -> Result<T, Probl
         Envelope { execution_optimistic: true, .. } => Err(Problem::Optimistic),
         Envelope { data, .. } => Ok(data),
     }
+}
+
+/// Like [`verified_data`] for a list of duties. From Izar on, a key has 40 bytes or eight leading
+/// zeros, and both become [`XmssPubkey::request_key`].
+pub(crate) fn duties<T: DeserializeOwned>(body: &[u8]) -> Result<Vec<T>, Problem> {
+    let decode = |mut duty: serde_json::Value| {
+        if let Some(key) = duty.get_mut("pubkey")
+            && let Ok(unpadded) = XmssPubkey::deserialize(&*key)
+        {
+            *key = unpadded.request_key().to_string().into();
+        }
+        T::deserialize(duty).map_err(|e| Problem::Malformed(short(&e.to_string())))
+    };
+    verified_data::<Vec<_>>(body)?.into_iter().map(decode).collect()
 }
 
 /// Reads the root of the last block that affects the duties of a response.
@@ -371,6 +390,8 @@ impl From<HeaderData> for BlockHeader {
 #[derive(Deserialize)]
 pub(crate) struct BlockData {
     message: BlockFields,
+    #[serde(rename = "signature", default, deserialize_with = "leaves")]
+    leaves: Vec<u32>,
 }
 
 #[derive(Deserialize)]
@@ -419,6 +440,7 @@ impl From<BlockData> for Block {
             attestations: body.attestations,
             sync_bits,
             payload,
+            leaf: data.leaves.first().copied(),
         }
     }
 }
@@ -426,6 +448,23 @@ impl From<BlockData> for Block {
 /// Reads a number as the beacon API writes it: decimal digits in a string.
 pub(crate) fn quoted<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
     Cow::<'de, str>::deserialize(deserializer)?.parse().map_err(D::Error::custom)
+}
+
+/// Keeps only the leaves of a leanXMSS signature or a list of them. Anything else has none.
+fn leaves<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u32>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Signatures {
+        One(ValidatorSignature),
+        List(Vec<ValidatorSignature>),
+        Other(IgnoredAny),
+    }
+
+    Ok(match Signatures::deserialize(deserializer)? {
+        Signatures::One(signature) => Vec::from_iter(signature.leaf()),
+        Signatures::List(all) => all.iter().filter_map(ValidatorSignature::leaf).collect(),
+        Signatures::Other(IgnoredAny) => Vec::new(),
+    })
 }
 
 fn hex_bytes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {

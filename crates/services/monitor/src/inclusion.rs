@@ -370,6 +370,10 @@ async fn watched_duty_queries(
     epoch: Epoch,
 ) -> Vec<DutyQuery> {
     let Some(validators) = validators else { return Vec::new() };
+    if !beacon.spec().has_bls_duties_in(epoch) {
+        return Vec::new();
+    }
+
     let duties = beacon.attester_duties(epoch, &validators).await.unwrap_or_else(|error| {
         tracing::debug!(%error, %epoch, "no duties of watched validators");
         Vec::new()
@@ -420,6 +424,10 @@ async fn add_proposals(
     beacon: &BeaconNodes,
     epoch: Epoch,
 ) {
+    if !beacon.spec().has_bls_duties_in(epoch) {
+        return;
+    }
+
     for proposer in beacon.proposer_duties(epoch).await.unwrap_or_default() {
         let duty = Duty { slot: proposer.slot, kind: DutyKind::Proposer };
         let validator = proposer.validator_index;
@@ -507,6 +515,7 @@ async fn search_epoch(
 
     // In a recent epoch, each attestation is looked up in the blocks.
     if now.saturating_sub(DETAILED_EPOCHS) <= epoch
+        && beacon.spec().has_bls_duties_in(epoch)
         && let Ok(duties) = beacon.attester_duties(epoch, validators).await
         && duties.len() == validators.len()
     {

@@ -667,6 +667,9 @@ impl StatusTask {
                 if is_reported || network.unknown_from_ms.is_none() {
                     network.unknown_from_ms = unknown_fork_start(spec, &statuses);
                 }
+                if is_reported || network.izar_from_ms.is_none() {
+                    network.izar_from_ms = izar_start(spec, &statuses);
+                }
             }
         }
 
@@ -782,6 +785,13 @@ fn unknown_fork_start(spec: &ChainSpec, statuses: &[NodeStatus]) -> Option<u64> 
     fork_start(spec, horizon)
 }
 
+/// The start of Izar, by the same rule.
+fn izar_start(spec: &ChainSpec, statuses: &[NodeStatus]) -> Option<u64> {
+    let usable = statuses.iter().filter(|status| status.usable());
+    let reported = usable.filter_map(|status| Some(status.izar?.epoch));
+    fork_start(spec, reported.chain(spec.izar().map(|izar| izar.epoch)).min()?)
+}
+
 /// The start of a fork's first epoch, or `None` if the fork isn't scheduled.
 fn fork_start(spec: &ChainSpec, epoch: Epoch) -> Option<u64> {
     (epoch != Epoch::FAR_FUTURE).then(|| spec.slot_start(spec.first_slot(epoch)).get())
@@ -811,6 +821,7 @@ pub fn network_view(spec: &ChainSpec) -> NetworkView {
         coin,
         unknown_from_ms: None,
         gloas_from_ms: gloas_start(spec),
+        izar_from_ms: None,
     }
 }
 

@@ -23,7 +23,7 @@ use hearth_api::view::{ClusterView, NodeView};
 use hearth_text::text;
 use hearth_types::{ClusterId, MINUTE_MS, ValidatorIndex, ValidatorPubkey};
 
-pub use activation::is_after_unknown_fork;
+pub use activation::has_bls_ended;
 pub use cluster_steps::CLUSTER_STEPS;
 pub use shared_stake::MemberTurn;
 pub use steps::{clients as clients_step, is_connecting, step as setup_step};

@@ -11,7 +11,7 @@ use hearth_api::forks::built_in_gloas_ms;
 use hearth_api::izar::{IzarChoice, KeyObstacle, key_obstacle};
 use hearth_api::key_registration::{KeyOrigin, KeyStage, KeyStatus};
 use hearth_api::view::NodeView;
-use hearth_types::{ClusterId, IZAR, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ClusterId, ForkName, ValidatorIndex, ValidatorPubkey};
 
 /// All choices, in display order.
 pub(crate) const CHOICES: [IzarChoice; 4] =
@@ -101,8 +101,7 @@ impl IzarPlans {
         validators: &BTreeMap<ClusterId, &[ValidatorDetail]>,
         choices: &BTreeMap<ValidatorPubkey, IzarChoice>,
     ) -> Self {
-        let forks = view.beacons.iter().flat_map(|beacon| &beacon.fork_names);
-        let izar_ms = forks.filter(|(_, name)| *name == IZAR).map(|(ms, _)| *ms).min();
+        let izar_ms = view.fork_start_ms(ForkName::Izar);
         let now_ms = view.at_ms;
         let keys = &view.node.stake.keys;
         // One beacon node may still have a date that was postponed, so the chain must confirm it.

@@ -81,7 +81,7 @@ pub use explain::duty_cause;
 pub use fill_trend::FillTrend;
 pub use guide::{
     CLUSTER_STEPS, DoubtfulSettings, GuideInputs, MemberTurn, OwnerFacts, clients_step,
-    is_after_unknown_fork, is_connecting, setup_step,
+    has_bls_ended, is_connecting, setup_step,
 };
 pub use health::{HealthInputs, JudgedView, describe_stop_effect, health_state, judge, sentence};
 pub use izar_plans::IzarPlans;

@@ -63,6 +63,7 @@ mod tests {
             coin: Coin::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         for (name, schedules, expected) in [
             ("no schedule", vec![vec![]], None),
@@ -72,10 +73,12 @@ mod tests {
             ("one was postponed", vec![vec![10, 60], vec![10, 70]], Some(vec![70])),
             ("Izar follows an upcoming fork", vec![vec![10, 30, 60, IZAR_MS]], Some(vec![60])),
             ("only Izar is upcoming", vec![vec![10, 20, 30, IZAR_MS]], Some(vec![30])),
+            ("an unknown fork follows", vec![vec![10, 30, IZAR_MS, IZAR_MS + 5]], Some(vec![30])),
         ] {
             let beacon = |forks_ms| BeaconView {
                 forks_ms,
-                unknown_fork_ms: Some(IZAR_MS),
+                fork_names: [(IZAR_MS, hearth_types::IZAR.into())].into(),
+                unknown_fork_ms: Some(IZAR_MS + 5),
                 ..BeaconView::default()
             };
             let view = NodeView {

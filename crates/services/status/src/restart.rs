@@ -236,6 +236,7 @@ mod tests {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         let mut view = NodeView { at_ms, network: Some(network), clusters, ..NodeView::default() };
         view.node.state = NodeState::Running;

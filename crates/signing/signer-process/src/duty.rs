@@ -4,6 +4,9 @@
 //! have it. [`Sign`] records and signs its messages. [`Permit`] only records them, for setups in
 //! which an external validator client holds the key shares. [`Check`] is a dry run. In type and
 //! variant names, `Vote` means an attestation, and `Free` a message that can't be slashed.
+//!
+//! Invariant: nothing is signed or permitted for a slot from Izar on. Those requests only see the
+//! chain [until Izar](ChainSpec::until_izar), where such a message has no signing root.
 
 use hearth_signer::{BlockHeader, NonSlashableMessage, Signer, UnknownValidator};
 use hearth_slashing::{DecisionRecord, SigningRefusal, SlashingDb};
@@ -102,6 +105,7 @@ impl Perform for SignFree {
         }
 
         let (signer, spec) = signer.signer_and_spec()?;
+        let spec = &spec.until_izar();
         let sign = |(validator, message): &(ValidatorPubkey, NonSlashableMessage)| {
             signer.sign_non_slashable(validator, message, spec).map_err(Refusal::from)
         };
@@ -116,6 +120,7 @@ pub fn sign(
     spec: &ChainSpec,
     DutyMessages { messages, decision }: DutyMessages,
 ) -> Vec<Result<SignatureBytes, Refusal>> {
+    let spec = &spec.until_izar();
     let attestations = match attestations_among(spec, &messages) {
         Ok(attestations) => attestations,
         Err(unknown) => return vec![Err(unknown.into()); messages.len()],
@@ -153,6 +158,7 @@ fn permit(
     spec: &ChainSpec,
     DutyMessages { messages, decision }: DutyMessages,
 ) -> Vec<Result<(), Refusal>> {
+    let spec = &spec.until_izar();
     let attestations = match attestations_among(spec, &messages) {
         Ok(attestations) => attestations,
         Err(unknown) => return vec![Err(unknown.into()); messages.len()],
@@ -194,7 +200,7 @@ fn record_block(
     permit.map(drop).map_err(Refusal::from)
 }
 
-fn store_decision(history: &mut SlashingDb, decision: Option<Decision>) {
+pub(crate) fn store_decision(history: &mut SlashingDb, decision: Option<Decision>) {
     if let Some(Decision { duty, proof }) = decision {
         history.store_decision(DecisionRecord { duty, proof: proof.0 });
     }
@@ -245,4 +251,51 @@ fn broken_rules(
         }
     }
     Ok(rules)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_crypto::SecretKey;
+    use hearth_signer::Keyring;
+    use hearth_testkit::chain_spec;
+    use hearth_types::{Checkpoint, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorIndex};
+
+    use super::*;
+
+    #[test]
+    fn bls_share_signs_and_permits_nothing_from_izar_on() {
+        let (slot, epoch, root) = (Slot::new(33), Epoch::new(1), Root::new([1; 32]));
+        let vote = AttestationData {
+            slot,
+            index: CommitteeIndex::new(0),
+            beacon_block_root: root,
+            source: Checkpoint { epoch: Epoch::new(0), root },
+            target: Checkpoint { epoch, root },
+        };
+        let proposer_index = ValidatorIndex::new(1);
+        let header = BlockHeader {
+            slot,
+            proposer_index,
+            parent_root: root,
+            state_root: root,
+            body_root: root,
+        };
+        let reveal = NonSlashableMessage::Randao { epoch };
+
+        for (fork, is_allowed) in [(ForkName::Heze, true), (ForkName::Izar, false)] {
+            let spec = chain_spec(fork, 32);
+            let validator = ValidatorPubkey::new([0xa1; 48]);
+            let history = SlashingDb::in_memory(spec.genesis_validators_root).unwrap();
+            let keyring = Keyring::new([(validator, SecretKey::from_bytes(&[1; 32]).unwrap())]);
+            let mut signer = Signer::new(keyring, history);
+
+            for message in [Message::Vote(vote), Message::Block(header), Message::Free(reveal)] {
+                let duty = DutyMessages { messages: vec![(validator, message)], decision: None };
+                assert_eq!(sign(&mut signer, &spec, duty.clone())[0].is_ok(), is_allowed);
+                if !matches!(message, Message::Free(_)) {
+                    assert_eq!(permit(signer.history(), &spec, duty)[0].is_ok(), is_allowed);
+                }
+            }
+        }
+    }
 }

@@ -195,7 +195,7 @@ pub(crate) fn batch_for_submission(
                     committee_index,
                     attester_index,
                     data,
-                    signature,
+                    signature: signature.into(),
                 }])
             }
             DutyMessage::SyncMessage { slot, beacon_block_root, validator_index } => {
@@ -218,7 +218,7 @@ pub(crate) fn batch_for_submission(
                 SignedDuty::PayloadAttestations(vec![PayloadAttestationMessage {
                     validator_index,
                     data,
-                    signature,
+                    signature: signature.into(),
                 }])
             }
             DutyMessage::Exit(message) => {

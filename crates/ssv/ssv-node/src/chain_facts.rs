@@ -69,7 +69,7 @@ async fn fetch_facts(
     });
     facts.active.extend(records.iter().map(|record| (record.pubkey, record.index)));
     let indexes: Vec<_> = facts.active.values().copied().collect();
-    if indexes.is_empty() || !spec.has_duties_in(epoch) {
+    if indexes.is_empty() || !spec.has_bls_duties_in(epoch) {
         return Some(facts);
     }
 
@@ -77,7 +77,7 @@ async fn fetch_facts(
         BeaconRequest::ProposerDuties { epoch },
         BeaconRequest::SyncDuties { epoch, validators: indexes.clone() },
     ];
-    if spec.has_duties_in(epoch.next()) {
+    if spec.has_bls_duties_in(epoch.next()) {
         queries
             .push(BeaconRequest::SyncDuties { epoch: epoch.next(), validators: indexes.clone() });
     }

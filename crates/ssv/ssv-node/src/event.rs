@@ -16,7 +16,6 @@ use crate::own_part::Liquidated;
 /// How many bytes of gossip messages may be queued before further ones are dropped.
 const MAX_WAITING_BYTES: usize = 32 << 20;
 
-#[expect(clippy::large_enum_variant, reason = "nearly all events are inputs")]
 pub(crate) enum Event {
     /// An input for the duty workflow.
     Input(Input),

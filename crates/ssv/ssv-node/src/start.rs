@@ -148,6 +148,8 @@ impl OpenOperator {
             queue,
         } = parts.into_inner().unwrap_or_else(PoisonError::into_inner);
         let Services { spec, beacon, host, events: status, task_monitor, .. } = services;
+        // SSV's protocol has no duties after Izar, so the operator treats it as an unknown fork.
+        let spec = Arc::new(spec.until_izar());
 
         let genesis = spec.forks.forks().first().ok_or(OperatorError::NoNetwork)?.version;
         let network = find_ssv_network(genesis, &settings).ok_or(OperatorError::NoNetwork)?;

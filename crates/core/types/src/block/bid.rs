@@ -16,8 +16,7 @@ impl Proposal {
             return Ok(());
         }
 
-        let (block, _) = self.block_and_envelope();
-        let body = gloas::shapes(self.fork).block.part(preset, block, "body")?;
+        let body = self.body(preset)?;
         let bid = gloas::bid_in(preset, body)?;
 
         if bid.part(preset, "slot")?.number()? != self.header.slot.get() {
@@ -58,7 +57,7 @@ impl Proposal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::block::DEPOSIT;
+    use crate::block::electra::DEPOSIT;
     use crate::testing::spec;
     use crate::{BlockHeader, Root, Slot, ValidatorIndex};
 

@@ -3,11 +3,12 @@
 //!
 //! Source: consensus-specs, gloas/beacon-chain.md and heze/beacon-chain.md, "Containers".
 
-use super::{
+use super::electra::{
     ATTESTATION_DATA, B20, B32, B48, B96, CONSOLIDATION_REQUEST, CREDENTIAL_CHANGE, DEPOSIT,
     DEPOSIT_REQUEST, ETH1_DATA, PROPOSER_SLASHING, SIGNED_EXIT, SYNC_AGGREGATE, U64, WITHDRAWAL,
-    WITHDRAWAL_REQUEST, block, overwrite,
+    WITHDRAWAL_REQUEST, block,
 };
+use super::overwrite;
 use crate::Shape::{BitList, Bits, ByteList, Bytes, Container, Gap, List, Number, Progressive};
 use crate::Size::{Is, Of};
 use crate::{BlockHeader, ForkName, Part, Preset, Shape, ShapeError};
@@ -48,9 +49,10 @@ static PAYLOAD_ATTESTATION: Shape = Progressive(&Container(&[
     ("signature", &B96),
 ]));
 
-/// Builds the shape of the execution requests, with the lists that later forks have added.
+/// Builds the shape of the execution requests, with the lists that later forks have added. Izar
+/// renames the list of builders' deposits.
 macro_rules! execution_requests {
-    ($($added:expr),* $(,)?) => {
+    ($builder_deposits:literal $(, $added:expr)* $(,)?) => {
         Progressive(&Container(&[
             ("deposits", &progressive_list!(&DEPOSIT_REQUEST, Is(u64::MAX))),
             (
@@ -62,7 +64,7 @@ macro_rules! execution_requests {
                 &progressive_list!(&CONSOLIDATION_REQUEST, Of(|preset| preset.consolidation_requests)),
             ),
             (
-                "builder_deposits",
+                $builder_deposits,
                 &progressive_list!(
                     &Container(&[
                         ("pubkey", &B48),
@@ -82,8 +84,9 @@ macro_rules! execution_requests {
     };
 }
 
-static GLOAS_REQUESTS: Shape = execution_requests!();
+static GLOAS_REQUESTS: Shape = execution_requests!("builder_deposits");
 static HEZE_REQUESTS: Shape = execution_requests!(
+    "builder_deposits",
     ("validator_pq_registrations", &progressive_list!(&VALIDATOR_PQ_REGISTRATION, Is(1_024))),
     ("builder_pq_registrations", &progressive_list!(&BUILDER_PQ_REGISTRATION, Is(1_024))),
 );
@@ -211,6 +214,7 @@ pub(super) static REDUCED_ENVELOPE: Shape = envelope!(&B32, &B32);
 
 /// The shapes that differ between the forks from Gloas on.
 pub(super) struct Shapes {
+    pub(super) attestation: &'static Shape,
     pub(super) execution_requests: &'static Shape,
     pub(super) block: Shape,
     pub(super) signed_block: Shape,
@@ -224,23 +228,33 @@ pub(super) struct Shapes {
 }
 
 macro_rules! signed {
-    ($message:expr) => {
-        Container(&[("message", &$message), ("signature", &B96)])
+    ($message:expr, $signature:expr) => {
+        Container(&[("message", &$message), ("signature", $signature)])
     };
 }
 
 macro_rules! shapes {
-    ($body:expr, $requests:expr) => {
+    (
+        body: $body:expr,
+        short_body: $short_body:expr,
+        attestation: $attestation:expr,
+        requests: $requests:expr,
+        signature: $signature:expr $(,)?
+    ) => {
         Shapes {
+            attestation: $attestation,
             execution_requests: $requests,
             block: block!($body),
-            signed_block: signed!(block!($body)),
+            signed_block: signed!(block!($body), $signature),
             envelope: envelope!(&PAYLOAD, $requests),
-            signed_envelope: signed!(envelope!(&PAYLOAD, $requests)),
+            signed_envelope: signed!(envelope!(&PAYLOAD, $requests), $signature),
             contents: contents!($body, &envelope!(&PAYLOAD, $requests)),
-            short_contents: contents!($body, &SHORT_ENVELOPE),
+            short_contents: contents!($short_body, &SHORT_ENVELOPE),
             signed_envelope_contents: Container(&[
-                ("signed_execution_payload_envelope", &signed!(envelope!(&PAYLOAD, $requests))),
+                (
+                    "signed_execution_payload_envelope",
+                    &signed!(envelope!(&PAYLOAD, $requests), $signature),
+                ),
                 ("kzg_proofs", &List(&B48, Is(33_554_432))),
                 ("blobs", &List(&Bytes(131_072), Is(4_096))),
             ]),
@@ -248,12 +262,31 @@ macro_rules! shapes {
     };
 }
 
-static GLOAS: Shapes = shapes!(&GLOAS_BODY, &GLOAS_REQUESTS);
-static HEZE: Shapes = shapes!(&HEZE_BODY, &HEZE_REQUESTS);
+static GLOAS: Shapes = shapes!(
+    body: &GLOAS_BODY,
+    short_body: &GLOAS_BODY,
+    attestation: &ATTESTATION,
+    requests: &GLOAS_REQUESTS,
+    signature: &B96,
+);
+static HEZE: Shapes = shapes!(
+    body: &HEZE_BODY,
+    short_body: &HEZE_BODY,
+    attestation: &ATTESTATION,
+    requests: &HEZE_REQUESTS,
+    signature: &B96,
+);
+
+// This comes after the macros, because it uses them.
+pub(super) mod izar;
 
 /// The shapes of a fork from Gloas on.
 pub(super) fn shapes(fork: ForkName) -> &'static Shapes {
-    if fork >= ForkName::Heze { &HEZE } else { &GLOAS }
+    match fork {
+        ForkName::Izar => &izar::SHAPES,
+        ForkName::Heze => &HEZE,
+        _ => &GLOAS,
+    }
 }
 
 /// Returns the execution payload bid in a block body.

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{
-    ATTESTATION, BLOB_BYTES, BLOCK_CONTENTS, BlockForm, COMMITMENT_BYTES, Proposal, gloas, join,
-};
-use crate::{ChainSpec, ForkName, Preset, Shape, ShapeError};
+use super::electra::{ATTESTATION, BLOCK_CONTENTS};
+use super::gloas::{self, izar};
+use super::{BLOB_BYTES, BlockForm, COMMITMENT_BYTES, Proposal, join};
+use crate::{ChainSpec, ForkName, Preset, RandaoReveal, Shape, ShapeError, ValidatorSignature};
 
-/// The most attestations that a block can have.
+/// The most attestations that a block can have before Izar.
 const ATTESTATIONS: usize = 8;
 const TRANSACTION_BYTES: usize = 1_000;
 /// From Fulu on, each of a blob's cells has its own KZG proof.
@@ -16,7 +16,7 @@ const PROOFS_PER_BLOB: usize = 128;
 /// The approximate sizes of a block's parts. The default adds nothing to a minimal block.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct BlockSizes {
-    /// The beacon block without its execution payload.
+    /// The beacon block without its execution payload. From Izar on, it's filled with signatures.
     pub block_bytes: usize,
     /// The transactions.
     pub payload_bytes: usize,
@@ -27,6 +27,10 @@ pub struct BlockSizes {
 impl BlockSizes {
     /// A full block on mainnet.
     pub const FULL: Self = Self { block_bytes: 35_000, payload_bytes: 2_000_000, blobs: 21 };
+
+    /// The same from Izar on, with as many signatures as the chain allows.
+    pub const FULL_IZAR: Self =
+        Self { block_bytes: izar::MAX_SIGNATURES * ValidatorSignature::XMSS_BYTES, ..Self::FULL };
 }
 
 impl Proposal {
@@ -44,7 +48,11 @@ impl Proposal {
             if self.fork >= ForkName::Gloas { Layout::gloas(self.fork) } else { Layout::FULU };
         let mut noise = Noise::seeded(self.header.root().as_bytes());
 
-        let attestations = layout.attestations(preset, sizes.block_bytes, &mut noise)?;
+        let attestations = if self.fork >= ForkName::Izar {
+            layout.signed_attestations(preset, sizes.block_bytes, &mut noise)?
+        } else {
+            layout.attestations(preset, sizes.block_bytes, &mut noise)?
+        };
         let transactions = noise.bytes(sizes.payload_bytes);
         let transactions = join(&Vec::from_iter(transactions.chunks(TRANSACTION_BYTES)));
 
@@ -54,9 +62,7 @@ impl Proposal {
         let mut bytes = set(&self.bytes, &["block", "body", "attestations"], &attestations)?;
         bytes = set(&bytes, layout.commitments, &noise.bytes(sizes.blobs * COMMITMENT_BYTES))?;
         if self.fork >= ForkName::Gloas {
-            let root = layout.contents.part(preset, &bytes, "block")?.root(preset)?;
-            let path = ["execution_payload_envelope", "beacon_block_root"];
-            bytes = set(&bytes, &path, root.as_bytes())?;
+            bytes = link_envelope(preset, layout.contents, &bytes)?;
         }
 
         let proofs = noise.bytes(sizes.blobs * PROOFS_PER_BLOB * COMMITMENT_BYTES);
@@ -65,6 +71,32 @@ impl Proposal {
         bytes = set(&bytes, &["blobs"], &noise.bytes(sizes.blobs * BLOB_BYTES))?;
         Self::read(spec, self.fork, false, Arc::from(bytes))
     }
+
+    /// The same block with this RANDAO reveal, which changes its root.
+    ///
+    /// Errors: [`ShapeError`] unless it's a block from Gloas on with its whole envelope, and the
+    /// reveal is of its fork.
+    pub fn with_randao_reveal(
+        &self,
+        spec: &ChainSpec,
+        reveal: &RandaoReveal,
+    ) -> Result<Self, ShapeError> {
+        let (preset, contents) = (&spec.preset, &gloas::shapes(self.fork).contents);
+        let path = ["block", "body", "randao_reveal"];
+        let bytes = contents.with_field(preset, &self.bytes, &path, reveal.as_bytes())?;
+        Self::read(spec, self.fork, false, link_envelope(preset, contents, &bytes)?.into())
+    }
+}
+
+/// Makes the envelope in `bytes` name the block next to it, after that block has changed.
+fn link_envelope(
+    preset: &Preset,
+    contents: &'static Shape,
+    bytes: &[u8],
+) -> Result<Vec<u8>, ShapeError> {
+    let root = contents.part(preset, bytes, "block")?.root(preset)?;
+    let path = ["execution_payload_envelope", "beacon_block_root"];
+    contents.with_field(preset, bytes, &path, root.as_bytes())
 }
 
 /// Where a fork keeps the parts that grow.
@@ -86,7 +118,7 @@ impl Layout {
     fn gloas(fork: ForkName) -> Self {
         Self {
             contents: &gloas::shapes(fork).contents,
-            attestation: &gloas::ATTESTATION,
+            attestation: gloas::shapes(fork).attestation,
             commitments: &[
                 "block",
                 "body",
@@ -119,6 +151,30 @@ impl Layout {
             )?);
         }
         Ok(join(&Vec::from_iter(all.iter().map(Vec::as_slice))))
+    }
+
+    /// Encodes a list with one attestation of Izar, whose signatures take up to `total_bytes`.
+    fn signed_attestations(
+        &self,
+        preset: &Preset,
+        total_bytes: usize,
+        noise: &mut Noise,
+    ) -> Result<Vec<u8>, ShapeError> {
+        let count = total_bytes / ValidatorSignature::XMSS_BYTES;
+        if count > izar::MAX_SIGNATURES {
+            return Err(ShapeError { what: "attestations" });
+        }
+
+        // A bit for each signature, and one that marks the end.
+        let mut bits = vec![u8::MAX; count / 8];
+        bits.push(u8::MAX >> (7 - count % 8));
+        let signatures = noise.bytes(count * ValidatorSignature::XMSS_BYTES);
+
+        let mut attestation = self.attestation.minimal_bytes(preset);
+        for (field, value) in [("aggregation_bits", bits), ("signature", signatures)] {
+            attestation = self.attestation.with_field(preset, &attestation, &[field], &value)?;
+        }
+        Ok(join(&[&attestation]))
     }
 }
 

@@ -43,27 +43,3 @@ impl From<ShortEnvelope> for Vec<u8> {
         envelope.bytes
     }
 }
-
-#[cfg(test)]
-impl ShortEnvelope {
-    /// Shortens a signed envelope of Izar, whose execution requests have this root.
-    pub(crate) fn of_izar(signed: &[u8], requests: Root) -> Self {
-        use super::gloas::PAYLOAD;
-
-        let preset = &Preset::MAINNET;
-        let message = &signed[4 + 2264..];
-        let end = u32::from_le_bytes(message[4..8].try_into().unwrap()) as usize;
-        let fields = PAYLOAD.fields().iter().map(|(name, shape)| {
-            let part = PAYLOAD.part(preset, &message[80..end], name).unwrap();
-            match *name {
-                "transactions" | "withdrawals" | "block_access_list" => {
-                    (&super::B32, part.root(preset).unwrap().as_bytes().to_vec())
-                }
-                _ => (*shape, part.bytes().to_vec()),
-            }
-        });
-        let payload = crate::shape::join(preset, &Vec::from_iter(fields));
-        let parts = [&108_u32.to_le_bytes(), &requests.as_bytes()[..], &message[8..80], &payload];
-        Self::try_from(parts.concat()).unwrap()
-    }
-}

@@ -1,7 +1,9 @@
 //! Blinds a block: replaces its execution payload with roots, so that the block keeps its root.
 //! This lets operators agree on a block while only the node that built it holds the payload.
 
-use super::{BLOCK, BLOCK_CONTENTS, BODY, PAYLOAD, gloas};
+use super::electra::{BLOCK, BLOCK_CONTENTS, BODY, PAYLOAD};
+use super::gloas::{self, izar};
+use super::{ShortEnvelope, block_in};
 use crate::Shape::Bytes;
 use crate::shape::join;
 use crate::{
@@ -28,19 +30,47 @@ impl Proposal {
         })
     }
 
-    /// Returns the same proposal with an [`EnvelopeForm::Short`] envelope, and without its proofs
-    /// and blobs. Returns `None` unless it has a whole envelope.
+    /// Returns the same proposal in [`BlockForm::Short`](crate::BlockForm::Short). Before Izar,
+    /// that takes a whole envelope, and the result is otherwise `None`.
     pub fn shortened(&self, preset: &Preset) -> Option<Self> {
-        let root = self.payload?.root;
-        let shapes = gloas::shapes(self.fork);
-        let whole = shapes.contents.part(preset, &self.bytes, "execution_payload_envelope").ok()?;
-        let (block, Some(_)) = self.block_and_envelope() else { return None };
+        if self.has_short_body {
+            return Some(self.clone());
+        }
 
-        let envelope = short_envelope(&shapes.envelope, preset, whole).ok()?;
+        let has_short_body = self.fork >= ForkName::Izar;
+        let (block, envelope) = self.block_and_envelope();
+        let envelope = match envelope {
+            Some(whole) => short_envelope(self.fork, preset, whole).ok()?,
+            None if has_short_body => Vec::new(),
+            None => return None,
+        };
+        let block = if has_short_body { self.short_block(preset).ok()? } else { block.to_vec() };
+
+        let shorten = |whole| ExecutionPayloadEnvelope { form: EnvelopeForm::Short, ..whole };
         Some(Self {
-            payload: Some(ExecutionPayloadEnvelope { root, form: EnvelopeForm::Short }),
-            bytes: Self::with_payload(block, &envelope).into(),
+            payload: self.payload.map(shorten),
+            has_short_body,
+            bytes: Self::with_payload(&block, &envelope).into(),
             ..*self
+        })
+    }
+
+    /// The envelope in the form that a signer gets. `None` if the proposal has no envelope.
+    pub fn short_envelope(&self, preset: &Preset) -> Option<ShortEnvelope> {
+        let envelope = self.gloas_parts()?.envelope;
+        let short = match self.payload?.form {
+            EnvelopeForm::Short => envelope.to_vec(),
+            _ => short_envelope(self.fork, preset, envelope).ok()?,
+        };
+        short.try_into().ok()
+    }
+
+    /// Encodes a block of Izar with its short body.
+    fn short_block(&self, preset: &Preset) -> Result<Vec<u8>, ShapeError> {
+        let block = block_in(preset, self.fork, self.form(), &self.bytes)?;
+        replace_fields(&gloas::shapes(self.fork).block, preset, block, &|name, part| match name {
+            "body" => Ok(Some((&izar::BODY, short_body(preset, part)?))),
+            _ => Ok(None),
         })
     }
 
@@ -57,9 +87,7 @@ impl Proposal {
     ///
     /// Errors: [`ShapeError`].
     pub fn envelope_root(&self, preset: &Preset, payload: Root) -> Result<Root, ShapeError> {
-        let body =
-            gloas::shapes(self.fork).block.part(preset, self.block_and_envelope().0, "body")?;
-        let bid = gloas::bid_in(preset, body)?;
+        let bid = gloas::bid_in(preset, self.body(preset)?)?;
 
         let block = self.header.root();
         let parent = self.header.parent_root;
@@ -90,19 +118,35 @@ fn payload_header(preset: &Preset, payload: Part<'_>) -> Result<Vec<u8>, ShapeEr
     })
 }
 
+/// Encodes a body of Izar with roots in place of all fields that hold signatures or requests.
+fn short_body(preset: &Preset, body: Part<'_>) -> Result<Vec<u8>, ShapeError> {
+    let short_bid = |bid: Part<'_>| {
+        replace_fields(&izar::SIGNED_BID, preset, bid, &|name, part| match name {
+            "signature" => root_in_place_of(preset, part),
+            _ => Ok(None),
+        })
+    };
+    replace_fields(&izar::BODY, preset, body, &|name, part| match name {
+        "randao_reveal"
+        | "proposer_slashings"
+        | "attester_slashings"
+        | "attestations"
+        | "parent_execution_requests" => root_in_place_of(preset, part),
+        "signed_execution_payload_bid" => Ok(Some((&izar::SIGNED_BID, short_bid(part)?))),
+        _ => Ok(None),
+    })
+}
+
 /// Encodes an envelope with roots in place of all fields that grow with the block's transactions.
-fn short_envelope(
-    shape: &'static Shape,
-    preset: &Preset,
-    envelope: Part<'_>,
-) -> Result<Vec<u8>, ShapeError> {
+fn short_envelope(fork: ForkName, preset: &Preset, envelope: &[u8]) -> Result<Vec<u8>, ShapeError> {
     let short_payload = |payload: Part<'_>| {
         replace_fields(&gloas::PAYLOAD, preset, payload, &|name, part| match name {
             "transactions" | "withdrawals" | "block_access_list" => root_in_place_of(preset, part),
             _ => Ok(None),
         })
     };
-    replace_fields(shape, preset, envelope, &|name, part| match name {
+    let shape = &gloas::shapes(fork).envelope;
+    replace_fields(shape, preset, Part::new(shape, envelope), &|name, part| match name {
         "payload" => Ok(Some((&gloas::PAYLOAD, short_payload(part)?))),
         "execution_requests" => root_in_place_of(preset, part),
         _ => Ok(None),

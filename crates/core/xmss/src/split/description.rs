@@ -12,7 +12,7 @@ use super::committee::Committee;
 use super::schedule::{LeafDuty, Lifetime};
 use super::table_tree::Frame;
 use crate::files::{LeafRange, UsedLeaves};
-use crate::format::{FORMAT_NAME, HEIGHT, Message, Node, TRIAL_LABEL};
+use crate::format::{FORMAT_NAME, HEIGHT, Message, Node, TRIAL_LABEL, duty_message};
 use crate::hash::join;
 use crate::registration::KeyRecord;
 use crate::tree::ancestor;
@@ -139,6 +139,11 @@ impl Description {
         self.fields.record
     }
 
+    /// A small test key has no cache.
+    pub const fn vrf_cache_sha256(&self) -> Option<Root> {
+        self.fields.vrf_cache_sha256
+    }
+
     pub const fn lifetime(&self) -> Lifetime {
         self.fields.lifetime
     }
@@ -159,7 +164,7 @@ impl Description {
         match signable {
             Signable::Duty(duty, root) => {
                 let position = self.fields.lifetime.position(duty).ok_or(SplitError::NoLeaf)?;
-                Ok((self.leaves().first() + position, join([root.as_bytes(), &[0; 8]])))
+                Ok((self.leaves().first() + position, duty_message(root)))
             }
             Signable::Trial => {
                 Ok((self.leaves().last(), join([sha256(TRIAL_LABEL).as_bytes(), &[0xff; 8]])))

@@ -119,3 +119,25 @@ fn randao_proof_is_valid_for_one_slot_and_covers_every_item() {
         assert_eq!(RandaoProof::from_bytes(&vec![0; length]), None, "{length} bytes");
     }
 }
+
+#[test]
+fn duty_and_reveal_that_a_real_chain_accepted_keep_their_meaning_as_a_validators() {
+    use hearth_types::{RandaoReveal, SignatureBytes, SigningRoot, ValidatorSignature};
+    use hearth_xmss::{RandaoProof, XmssSignature, verify_duty};
+
+    let Some(objects) = hearth_testkit::vector_json("izar/prysm/objects.json") else { return };
+    let text = |pointer| objects.pointer(pointer).unwrap().as_str().unwrap();
+    let key = text("/0/pubkey").parse().unwrap();
+    let root = text("/0/message")[..66].parse().unwrap();
+    let signature = hex::decode(text("/0/json/signature")).unwrap();
+    let signature = ValidatorSignature::from(XmssSignature::from_bytes(&signature).unwrap());
+
+    assert!(verify_duty(&key, root, &signature));
+    assert!(!verify_duty(&key, SigningRoot::new([1; 32]), &signature));
+    assert!(!verify_duty(&key, root, &SignatureBytes::new([1; 96]).into()));
+
+    let items = objects.pointer("/0/json/message/body/randao_reveal").unwrap().as_array().unwrap();
+    let items = items.iter().flat_map(|item| hex::decode(item.as_str().unwrap()).unwrap());
+    let reveal = RandaoReveal::from(RandaoProof::from_bytes(&Vec::from_iter(items)).unwrap());
+    assert_eq!(reveal.root().to_string(), text("/0/randao_reveal_root"));
+}

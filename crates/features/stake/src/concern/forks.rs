@@ -2,8 +2,7 @@
 //!
 //! The result is a list of risks, each of which either blocks the first deposit or only warns. An
 //! *unknown* fork is one that beacon nodes have scheduled, but that this version of Hearth doesn't
-//! support. Izar is one, but has a check of its own. A *seat* is one operator's place in the
-//! cluster.
+//! support. Izar has a check of its own. A *seat* is one operator's place in the cluster.
 //!
 //! Invariant: a single other operator never blocks a deposit, by what it claims or by staying
 //! silent.
@@ -202,7 +201,9 @@ fn check_reported_forks(times: &ForkTimes, operators: &Operators) -> Option<Fork
     let mut dates = Vec::new();
     for seat in operators.seats.iter().filter(|seat| !seat.me) {
         let Some(fork_ms) = seat.scheduled_fork_ms() else { continue };
-        let is_new_to_this_node = fork_ms > newest_known_ms && !times.unknown_ms.contains(&fork_ms);
+        let is_new_to_this_node = fork_ms > newest_known_ms
+            && times.izar_ms != Some(fork_ms)
+            && !times.unknown_ms.contains(&fork_ms);
         if is_new_to_this_node {
             reporters.push(seat);
             dates.push(fork_ms);

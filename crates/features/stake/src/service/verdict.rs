@@ -311,7 +311,7 @@ impl<H: Host> StakeService<H> {
             activation_ms: None,
             gloas_ms: facts.gloas_ms,
             heze_ms: facts.heze_ms,
-            izar_ms: izar_start(&Vec::from_iter(states.iter().flatten())),
+            izar_ms: izar_start(&Vec::from_iter(states.iter().flatten())).or(facts.izar_ms),
             unknown_ms: unknown_fork_starts(states.iter().flatten(), facts.unknown_fork_ms),
         }
     }

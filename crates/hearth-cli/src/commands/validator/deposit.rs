@@ -139,7 +139,7 @@ struct DepositContext {
     /// Whether the chain has stopped finalizing.
     lacks_finality: bool,
     /// Whether the chain has passed a fork that this version doesn't support.
-    is_after_unknown_fork: bool,
+    has_bls_ended: bool,
 }
 
 impl Arguments {
@@ -404,7 +404,7 @@ async fn ask(
         reply,
         backup_tested: keys.tested_ms.is_some(),
         lacks_finality: view.node.lacks_finality,
-        is_after_unknown_fork: hearth_status::is_after_unknown_fork(&view),
+        has_bls_ended: hearth_status::has_bls_ended(&view),
     })
 }
 

@@ -29,6 +29,9 @@ pub async fn no_block_ahead(
 
     let mut duties = Vec::new();
     for epoch in [epoch, epoch.next()] {
+        if !beacon.spec().has_bls_duties_in(epoch) {
+            break;
+        }
         let of_epoch = beacon.proposer_duties(epoch).await;
         duties.extend(of_epoch.map_err(|error| RemovalError::BlocksUnknown(error.to_string()))?);
     }

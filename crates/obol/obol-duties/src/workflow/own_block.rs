@@ -108,7 +108,9 @@ impl<D: DutyProtocol> Workflow<D> {
 
         let builder_deadline = self.builder_deadline(duty);
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        let Some(reveal) = self.prerequisites.randao_reveals.get(&slot) else { return };
+        let Some(randao_reveal) = self.prerequisites.randao_reveals.get(&slot).cloned() else {
+            return;
+        };
         if active.progress.has_contacted_beacon_node {
             return;
         }
@@ -143,7 +145,7 @@ impl<D: DutyProtocol> Workflow<D> {
             builders_until = Some(builder_deadline);
             builders = self.authenticated_builders(slot);
         }
-        let query = BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until, builders };
+        let query = BeaconRequest::Block { slot, randao_reveal, builders_until, builders };
         out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
     }
 

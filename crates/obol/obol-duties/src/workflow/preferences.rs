@@ -6,6 +6,8 @@
 //! a *group signature*. Preferences include the *dependent root*, the last block that influenced
 //! the choice of proposer, so they are signed again when that changes.
 //!
+//! From Izar on, there are no requests, and preferences are [agreed](super::agreed_preferences).
+//!
 //! Source: obol-gloas.md 1.1, 1.2, 3.
 
 use std::collections::BTreeMap;
@@ -17,7 +19,7 @@ use hearth_duties::{
 };
 use hearth_types::{
     BuilderAuth, BuilderPreferences, Duty, DutyKind, ExecutionAddress, ProposerPreferences, Root,
-    SignatureBytes, SignedObject, Slot, UnixMillis, faulty_tolerated,
+    SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorSignature, faulty_tolerated,
 };
 
 use super::active_duty::ActiveDuty;
@@ -27,6 +29,8 @@ use crate::collect::GroupSignature;
 
 /// The gas limit that Charon (Obol's client) signs unless its operators have set another.
 const CHARON_GAS_LIMIT: u64 = 200_000_000;
+
+pub(super) type SignedPreferences = SignedObject<ProposerPreferences, ValidatorSignature>;
 
 /// The preferences and builder requests that have been signed for one proposal.
 #[derive(Debug, Default)]
@@ -41,7 +45,7 @@ pub(super) struct ProposalPreferences {
     /// Decides when to report operators that sign different preferences.
     pub(super) conflicts: PreferenceConflicts,
     /// The latest preferences with a group signature.
-    published: Option<SignedObject<ProposerPreferences>>,
+    published: Option<SignedPreferences>,
     /// Requests to builders with their group signatures.
     builder_auth_signatures: BTreeMap<BuilderAuth, SignatureBytes>,
 }
@@ -61,7 +65,7 @@ impl ProposalPreferences {
     }
 
     /// The published preferences, unless the dependent root has changed since.
-    pub(super) fn published_for_current_root(&self) -> Option<&SignedObject<ProposerPreferences>> {
+    pub(super) fn published_for_current_root(&self) -> Option<&SignedPreferences> {
         let published = self.published.as_ref()?;
         let is_outdated =
             self.dependent_root.is_some_and(|root| root != published.message.dependent_root);
@@ -85,6 +89,15 @@ impl<D: DutyProtocol> Workflow<D> {
         for slot in coming.collect::<Vec<_>>() {
             let duties = [DutyKind::ProposerPreferences, DutyKind::BuilderAuth]
                 .map(|kind| Duty { slot, kind });
+
+            // A consensus can't start over, and all operators begin it at the same time.
+            if self.spec.is_izar(slot) {
+                let [duty, _] = duties;
+                if self.spec.start(duty) <= now {
+                    self.begin_duty(now, duty, out);
+                }
+                continue;
+            }
 
             // After a reorg another validator may propose, and then both duties start over.
             let is_outdated = |duty: &Duty| {
@@ -151,6 +164,7 @@ impl<D: DutyProtocol> Workflow<D> {
     /// proposer's preferences unless this operator has already signed the same ones.
     pub(super) fn sign_preferences(
         &mut self,
+        now: UnixMillis,
         slot: Slot,
         basis: Result<ProposalBasis, BeaconFailure>,
         out: &mut Vec<Output>,
@@ -185,6 +199,11 @@ impl<D: DutyProtocol> Workflow<D> {
         // An operator with a proposer config or a gas limit setting sticks to it. One with neither
         // adopts the other operators' limit.
         let fixed_limit = self.configured.gas_limit.or(self.proposal_terms.gas_limit);
+        if self.spec.is_izar(slot) {
+            let wanted = fixed_limit.map_or(default, |limit| with_gas_limit(default, limit));
+            return self.propose_preferences(now, duty, member.validator, wanted, out);
+        }
+
         let limit = fixed_limit.or_else(|| self.follow_gas_limit(duty, default));
         let Some(limit) = limit else { return };
         let wanted = with_gas_limit(default, limit);
@@ -306,40 +325,40 @@ impl<D: DutyProtocol> Workflow<D> {
         self.ask_signer(duty, messages, None, out);
     }
 
-    /// Stores the group signatures of preferences and builder requests. A newly signed request is
-    /// also announced, so that its builder learns of it.
-    pub(super) fn store_preferences(
+    /// Stores preferences that have their group signature.
+    pub(super) fn store_preferences(&mut self, signed: SignedPreferences) {
+        let slot = signed.message.proposal_slot;
+        self.prerequisites.preferences.entry(slot).or_default().published = Some(signed);
+
+        // Only the latest preferences count toward the duty's result, and they haven't been submitted
+        // yet.
+        let duty = Duty { slot, kind: DutyKind::ProposerPreferences };
+        if let Some(active) = self.active_duties.get_mut(&duty) {
+            active.progress.combined_count = 1;
+            active.progress.accepted_count = 0;
+        }
+    }
+
+    /// Stores the group signatures of builder requests, and announces each so that its builder learns
+    /// of it.
+    pub(super) fn store_builder_requests(
         &mut self,
         slot: Slot,
         group_signatures: &[GroupSignature],
         out: &mut Vec<Output>,
     ) {
         for GroupSignature { message, signature, .. } in group_signatures {
+            let DutyMessage::BuilderAuth(auth) = message else { continue };
             let preferences = self.prerequisites.preferences.entry(slot).or_default();
-            match message {
-                DutyMessage::Preferences(message) => {
-                    preferences.published =
-                        Some(SignedObject { message: *message, signature: *signature });
-                    // Only the latest preferences count toward the duty's result, and they haven't
-                    // been submitted yet.
-                    let duty = Duty { slot, kind: DutyKind::ProposerPreferences };
-                    if let Some(active) = self.active_duties.get_mut(&duty) {
-                        active.progress.combined_count = 1;
-                        active.progress.accepted_count = 0;
-                    }
-                }
-                DutyMessage::BuilderAuth(auth) => {
-                    preferences.builder_auth_signatures.insert(*auth, *signature);
-                    let mut new = self.authenticated_builders(slot);
-                    new.retain(|builder| builder.auth.signature == *signature);
-                    self.request_within_slot(
-                        self.current_slot,
-                        BeaconRequest::Announce(Announcement::Builders(new)),
-                        out,
-                    );
-                }
-                _ => {}
-            }
+            preferences.builder_auth_signatures.insert(*auth, *signature);
+
+            let mut new = self.authenticated_builders(slot);
+            new.retain(|builder| builder.auth.signature == *signature);
+            self.request_within_slot(
+                self.current_slot,
+                BeaconRequest::Announce(Announcement::Builders(new)),
+                out,
+            );
         }
     }
 

@@ -8,13 +8,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hearth_crypto::Signature;
-use hearth_duties::{
-    BeaconRequest, DutyEvent, DutyMessage, Failure, RequestWithDeadline, SignedDuty,
-};
+use hearth_duties::{DutyEvent, DutyMessage, Failure, SignedDuty};
 use hearth_types::{
-    Duty, DutyKind, OperatorIndex, Proposal, Root, SignatureBytes, Slot, UnixMillis,
+    Duty, DutyKind, OperatorIndex, Proposal, Root, Slot, UnixMillis, ValidatorSignature,
 };
 
+use hearth_xmss::verify_duty;
+
+use super::active_duty::ActiveDuty;
 use super::contents::ContentsExchange;
 use super::{Alarm, Output, Workflow};
 use crate::DutyProtocol;
@@ -25,15 +26,16 @@ use crate::message::signing_root;
 /// payload. An upload to a peer would slow down a node that is still working on it.
 const MIN_PUBLISHING_MS: u64 = 2_000;
 
-/// A signed payload that one operator passes to another.
+/// A signed payload that one operator passes to another, or from Izar on, a signed block.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct PayloadHandover {
     /// The slot of the block.
     pub slot: Slot,
-    /// The block with its envelope, proofs and blobs, as in [`Proposal::bytes`].
+    /// The block with its envelope, proofs and blobs, as in [`Proposal::bytes`]. If the block is
+    /// what's passed on, it comes alone.
     pub contents: Arc<[u8]>,
-    /// The envelope's group signature.
-    pub signature: SignatureBytes,
+    /// The group signature of the envelope or the block.
+    pub signature: ValidatorSignature,
 }
 
 /// How far one slot's payload is from being published.
@@ -41,7 +43,7 @@ pub struct PayloadHandover {
 pub(super) struct Publication {
     stage: PublicationStage,
     /// The root of the envelope that has a group signature, and that signature.
-    signed_envelope: Option<(Root, SignatureBytes)>,
+    signed_envelope: Option<(Root, ValidatorSignature)>,
     /// Whether consensus left the payload out, so that only its holder has it.
     pub(super) is_decided_in_short_form: bool,
     is_block_signed: bool,
@@ -50,15 +52,17 @@ pub(super) struct Publication {
     /// The peers that have handed a payload over to us. Each gets one try, because checking it
     /// means hashing megabytes.
     received_from: BTreeSet<OperatorIndex>,
+    /// The same for the block, including ourselves.
+    pub(super) block_handovers: BTreeSet<OperatorIndex>,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 enum PublicationStage {
     /// The envelope or its block lacks its group signature.
     #[default]
     Waiting,
     /// We hold the payload, and have sent it to our beacon nodes.
-    Submitted(SignatureBytes),
+    Submitted(ValidatorSignature),
     /// Another operator holds the payload, or we have handed it over.
     LeftToPeer,
 }
@@ -89,13 +93,13 @@ impl<D: DutyProtocol> Workflow<D> {
         &mut self,
         now: UnixMillis,
         slot: Slot,
-        group_signatures: &[GroupSignature],
+        group_signatures: &[GroupSignature<ValidatorSignature>],
         out: &mut Vec<Output>,
     ) {
         let Some(signed) = group_signatures.first() else { return };
         let DutyMessage::Payload { root, .. } = signed.message else { return };
 
-        self.publication(slot).signed_envelope = Some((root, signed.signature));
+        self.publication(slot).signed_envelope = Some((root, signed.signature.clone()));
         self.publish_payload(now, slot, out);
     }
 
@@ -137,7 +141,7 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         let Some(publication) = self.prerequisites.publications.get_mut(&slot) else { return };
         let PublicationStage::Waiting = publication.stage else { return };
-        let Some((root, signature)) = publication.signed_envelope else { return };
+        let Some((root, signature)) = publication.signed_envelope.clone() else { return };
 
         let Some(active) = self.active_duties.get_mut(&payload_duty(slot)) else { return };
         let Some(block) = active.block.clone() else { return };
@@ -155,30 +159,22 @@ impl<D: DutyProtocol> Workflow<D> {
             return;
         }
 
-        publication.stage = PublicationStage::Submitted(signature);
-        self.submit_payload(now, block, signature, out);
+        publication.stage = PublicationStage::Submitted(signature.clone());
+        self.send_to_beacon_nodes(
+            now,
+            payload_duty(slot),
+            SignedDuty::Payload(block, signature),
+            out,
+        );
 
         let at = self.spec.publish_payload_by(slot).max(now.saturating_add(MIN_PUBLISHING_MS));
         out.push(Output::SetAlarm { at, alarm: Alarm::HandOverPayload(slot) });
     }
 
-    fn submit_payload(
-        &self,
-        now: UnixMillis,
-        block: Arc<Proposal>,
-        signature: SignatureBytes,
-        out: &mut Vec<Output>,
-    ) {
-        let duty = payload_duty(block.header.slot);
-        let until = self.protocol.duty_deadline(&self.spec, duty).unwrap_or(now);
-        let query = BeaconRequest::Submit { duty, finished: SignedDuty::Payload(block, signature) };
-        out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
-    }
-
     /// Passes the payload to one peer, unless a beacon node has accepted it or it's too late.
     pub(super) fn hand_over_payload(&mut self, now: UnixMillis, slot: Slot, out: &mut Vec<Output>) {
-        let Publication { stage, is_decided_in_short_form, .. } = *self.publication(slot);
-        let PublicationStage::Submitted(signature) = stage else { return };
+        let Publication { ref stage, is_decided_in_short_form, .. } = *self.publication(slot);
+        let PublicationStage::Submitted(signature) = stage.clone() else { return };
         let Some(active) = self.active_duties.get(&payload_duty(slot)) else { return };
         if active.progress.accepted_count > 0 || now >= self.spec.payload_due(slot) {
             return;
@@ -191,16 +187,39 @@ impl<D: DutyProtocol> Workflow<D> {
             return;
         }
 
-        // A peer that has signed the envelope knows the decision, so it can check the payload.
-        let signers = active.collection.signers();
-        let is_able = |peer: &OperatorIndex| {
-            signers.contains(&peer.share()) && !self.disconnected_since.contains_key(peer)
-        };
-        let Some(peer) = self.cluster.peers().find(is_able) else { return };
-
+        let Some(peer) = self.peer_for_handover(active) else { return };
         let handover = PayloadHandover { slot, contents: Arc::clone(&block.bytes), signature };
         out.push(Output::HandOverPayload(peer, handover));
         self.publication(slot).stage = PublicationStage::LeftToPeer;
+    }
+
+    /// A connected peer that has signed the duty. It knows the decision, so it can check what it gets.
+    pub(super) fn peer_for_handover(&self, active: &ActiveDuty) -> Option<OperatorIndex> {
+        let signers = active.signers();
+        self.cluster.peers().find(|peer| {
+            signers.contains(&peer.share()) && !self.disconnected_since.contains_key(peer)
+        })
+    }
+
+    /// Whether `signature` is the proposer's, with the key that it has in the duty's slot.
+    pub(super) fn is_signed_by_proposer(
+        &self,
+        duty: Duty,
+        message: &DutyMessage,
+        signature: &ValidatorSignature,
+    ) -> bool {
+        let verify = || {
+            let validator = self.active_duties.get(&duty)?.first_member()?.0.validator;
+            let root = signing_root(&self.spec, duty, message).ok()?;
+            if self.spec.is_izar(duty.slot) {
+                let key = self.schedule.izar_key(&validator, self.spec.epoch_of(duty.slot))?;
+                return Some(verify_duty(&key.key, root, signature));
+            }
+
+            let key = &self.cluster.validators.get(&validator)?.group;
+            Some(Signature::from_bytes(signature.bls()?.as_bytes()).ok()?.verify(key, &root))
+        };
+        verify() == Some(true)
     }
 
     /// Publishes a payload that a peer has handed over, if it's the decided one.
@@ -223,9 +242,14 @@ impl<D: DutyProtocol> Workflow<D> {
             return;
         }
 
-        let signature = handover.signature;
+        let signature = handover.signature.clone();
         match self.verify_handover(handover) {
-            Some(block) => self.submit_payload(now, Arc::new(block), signature, out),
+            Some(block) => self.send_to_beacon_nodes(
+                now,
+                duty,
+                SignedDuty::Payload(Arc::new(block), signature),
+                out,
+            ),
             None => {
                 let reason = format!("handed over an invalid payload for {duty}");
                 out.push(Output::Report(DutyEvent::Misbehaved { operator: from, reason }));
@@ -241,9 +265,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let active = self.active_duties.get(&duty)?;
         let decided = active.block.as_ref()?;
 
-        let key = &self.cluster.validators.get(&active.first_member()?.0.validator)?.group;
-        let root = signing_root(&self.spec, duty, &self.decided_payload_message(slot)?).ok()?;
-        if !Signature::from_bytes(signature.as_bytes()).ok()?.verify(key, &root) {
+        if !self.is_signed_by_proposer(duty, &self.decided_payload_message(slot)?, &signature) {
             return None;
         }
 

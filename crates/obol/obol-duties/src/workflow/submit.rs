@@ -13,11 +13,12 @@ use hearth_duties::{
 };
 use hearth_types::{
     BlockForm, Duty, DutyKind, OperatorIndex, PayloadAttestationMessage, Proposal, ShareIndex,
-    SignedObject, SingleAttestation, SyncCommitteeMessage, UnixMillis,
+    SignedObject, SingleAttestation, SyncCommitteeMessage, UnixMillis, ValidatorSignature,
 };
 
 use super::active_duty::{ActiveDuty, aggregation_prepared_by, needs_submission};
 use super::preferences::ProposalPreferences;
+use super::publish_block::handover_alarm;
 use super::{LeaderMismatchPolicy, Output, Workflow};
 use crate::collect::{GroupSignature, SignatureCount};
 use crate::duty_progress::FailureContext;
@@ -30,28 +31,58 @@ impl<D: DutyProtocol> Workflow<D> {
         &mut self,
         now: UnixMillis,
         duty: Duty,
-        group_signatures: Vec<GroupSignature>,
+        group_signatures: Vec<GroupSignature<ValidatorSignature>>,
         out: &mut Vec<Output>,
     ) {
+        let Some(active) = self.active_duties.get_mut(&duty) else { return };
+        let after_ms = now.millis_since(active.due);
+        out.push(Output::Report(DutyEvent::Completed {
+            duty,
+            validators: group_signatures.len(),
+            after_ms,
+        }));
+
         if duty.kind == DutyKind::Payload {
             return self.handle_signed_payload(now, duty.slot, &group_signatures, out);
         }
 
-        let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        if let Some(finished) = active.build_submission(group_signatures) {
-            if let SignedDuty::Block(proposal, signature) = &finished {
-                active.submitted_block = Some((Arc::clone(proposal), *signature));
+        match active.build_submission(group_signatures) {
+            // Only its holder can publish it, and the chain will show whether it did.
+            Some(SignedDuty::Block(block, _)) if !block.has_whole_block() => {
+                active.progress.accepted_count += 1
             }
-            let until = self.protocol.duty_deadline(&self.spec, duty).unwrap_or(now);
-            out.push(Output::SendBeaconRequest(RequestWithDeadline {
-                query: BeaconRequest::Submit { duty, finished },
-                until,
-            }));
+            Some(finished) => {
+                if let SignedDuty::Block(block, signature) = &finished {
+                    active.submitted_block = Some((Arc::clone(block), signature.clone()));
+                    if self.spec.is_izar(duty.slot) {
+                        out.push(handover_alarm(now, duty.slot));
+                    }
+                }
+                if let SignedDuty::Preferences(signed) = &finished {
+                    self.store_preferences(signed.clone());
+                }
+
+                self.send_to_beacon_nodes(now, duty, finished, out);
+            }
+            None => {}
         }
 
         if duty.kind == DutyKind::Proposer {
             self.handle_signed_block(now, duty.slot, out);
         }
+    }
+
+    /// Has signed objects submitted until their duty's deadline.
+    pub(super) fn send_to_beacon_nodes(
+        &self,
+        now: UnixMillis,
+        duty: Duty,
+        finished: SignedDuty,
+        out: &mut Vec<Output>,
+    ) {
+        let until = self.protocol.duty_deadline(&self.spec, duty).unwrap_or(now);
+        let query = BeaconRequest::Submit { duty, finished };
+        out.push(Output::SendBeaconRequest(RequestWithDeadline { query, until }));
     }
 
     /// Stores the block that the operators agreed on. We may already have submitted a peer's copy
@@ -67,10 +98,12 @@ impl<D: DutyProtocol> Workflow<D> {
         self.publication(duty.slot).is_decided_in_short_form = agreed.form() == BlockForm::Short;
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
 
-        // If the decided envelope is that of our own block, we hold the payload, whoever led.
+        // If the decided short form is that of our own block, we hold the rest, whoever led.
         let envelope_root = |block: &Proposal| block.payload.map(|payload| payload.root);
         let own = active.own_block.take_if(|own| {
-            agreed.payload.is_some() && envelope_root(&own.whole) == envelope_root(agreed)
+            agreed.form() == BlockForm::Short
+                && own.whole.header == agreed.header
+                && envelope_root(&own.whole) == envelope_root(agreed)
         });
         active.block = Some(own.map_or_else(|| Arc::clone(agreed), |own| own.whole));
 
@@ -78,12 +111,8 @@ impl<D: DutyProtocol> Workflow<D> {
             && submitted.header == agreed.header
             && submitted != agreed
         {
-            let finished = SignedDuty::Block(Arc::clone(agreed), *signature);
-            let until = self.protocol.duty_deadline(&self.spec, duty).unwrap_or(now);
-            out.push(Output::SendBeaconRequest(RequestWithDeadline {
-                query: BeaconRequest::Submit { duty, finished },
-                until,
-            }));
+            let finished = SignedDuty::Block(Arc::clone(agreed), signature.clone());
+            self.send_to_beacon_nodes(now, duty, finished, out);
         }
     }
 
@@ -139,6 +168,15 @@ impl<D: DutyProtocol> Workflow<D> {
     /// Explains why a preparation didn't produce its group signatures in time, or returns `None` if
     /// it did.
     fn preparation_failure(&self, preparation: Duty) -> Option<Failure> {
+        if self.spec.is_izar(preparation.slot) {
+            let detail = self.reveal_refusal(preparation)?.to_owned();
+            return Some(Failure {
+                stage: Stage::Sign,
+                code: FailureCode::ProposerZeroRandaos,
+                detail,
+            });
+        }
+
         let active = self.active_duties.get(&preparation)?;
 
         let fewest = active
@@ -238,17 +276,16 @@ impl<D: DutyProtocol> Workflow<D> {
     /// The shares that signed a duty. For an attestation, this also spot-checks a signature from
     /// each share that hasn't been checked in this epoch.
     pub(super) fn confirm_signers(&mut self, duty: Duty) -> Vec<ShareIndex> {
-        let Some(ActiveDuty { collection, .. }) = self.active_duties.get(&duty) else {
-            return Vec::new();
-        };
-        let signers = if duty.kind == DutyKind::Attester {
-            collection.confirmed_signers(
+        let Some(active) = self.active_duties.get(&duty) else { return Vec::new() };
+
+        let signers = if duty.kind == DutyKind::Attester && !self.spec.is_izar(duty.slot) {
+            active.collection.confirmed_signers(
                 &self.cluster,
                 self.spec.epoch_of(duty.slot),
                 &mut self.signer_samples,
             )
         } else {
-            collection.signers()
+            active.signers()
         };
         signers.into_iter().collect()
     }
@@ -337,9 +374,11 @@ impl<D: DutyProtocol> Workflow<D> {
         let Some(active) = self.active_duties.get(&duty) else { return };
         let mut validators: Vec<_> = active.members.values().copied().collect();
         validators.dedup();
+        let me = self.cluster.me;
         let fewest = active
-            .collection
-            .lowest_signature_count(active.members.keys(), self.cluster.me.share())
+            .parts
+            .lowest_count(me)
+            .or_else(|| active.collection.lowest_signature_count(active.members.keys(), me.share()))
             .unwrap_or_default();
         let context = match &active.agreement {
             Some(agreement) => FailureContext::with_consensus(agreement.round()),
@@ -430,7 +469,10 @@ impl ActiveDuty {
     ///
     /// We take committees and validator indexes from our own beacon node, which has to accept them.
     /// The ones in peers' messages can't be trusted, because no signature covers them.
-    fn build_submission(&self, group_signatures: Vec<GroupSignature>) -> Option<SignedDuty> {
+    fn build_submission(
+        &self,
+        group_signatures: Vec<GroupSignature<ValidatorSignature>>,
+    ) -> Option<SignedDuty> {
         let mut attestations = vec![];
         let mut sync_messages = vec![];
         let mut aggregates = vec![];
@@ -452,6 +494,7 @@ impl ActiveDuty {
                 DutyMessage::SyncMessage { slot, beacon_block_root, .. } => {
                     let Some(index) = self.members.get(&member) else { continue };
                     let validator_index = *index;
+                    let signature = signature.bls()?;
                     sync_messages.push(SyncCommitteeMessage {
                         slot,
                         beacon_block_root,
@@ -472,10 +515,12 @@ impl ActiveDuty {
                     return Some(SignedDuty::Block(agreed, signature));
                 }
                 DutyMessage::Aggregate(signed) => {
+                    let signature = signature.bls()?;
                     aggregates
                         .push(SignedObject { message: Arc::unwrap_or_clone(signed), signature });
                 }
                 DutyMessage::Contribution(signed) => {
+                    let signature = signature.bls()?;
                     contributions
                         .push(SignedObject { message: Arc::unwrap_or_clone(signed), signature });
                 }

@@ -327,7 +327,7 @@ proptest! {
                             pending.push(Pending::Chain(BeaconResponse::AttestationData { slot: slot(SLOT), data }));
                         }
                         BeaconRequest::Submit { finished: SignedDuty::Attestations(attestations), .. } => {
-                            submitted.extend(attestations);
+                            submitted.extend(attestations.iter().map(|one| one.bls().unwrap()));
                         }
                         other => prop_assert!(false, "{:?}", other),
                     },

@@ -131,7 +131,7 @@ fn block_is_requested_at_slot_start_with_the_randao_reveal() {
     let started = operator.start_slot(SLOT);
     assert!(support::alarms(&started).contains_key(&Alarm::Due(duty_of_kind(DutyKind::Proposer))));
     let begun = operator.fire(Alarm::Due(duty_of_kind(DutyKind::Proposer)));
-    let randao_reveal = group_signature_of(0, &root);
+    let randao_reveal = group_signature_of(0, &root).into();
     assert_eq!(
         blocks_asked(&begun),
         [BeaconRequest::Block {
@@ -272,7 +272,8 @@ fn gloas_preferences_are_published_before_a_proposal() {
             NonSlashableMessage::ProposerPreferences(preferences).signing_root(&spec).unwrap();
         let completed = complete_with_peers(&mut operator, &known, kind, &message, &root);
         let signature = group_signature_of(0, &root);
-        let finished = SignedDuty::Preferences(SignedObject { message: preferences, signature });
+        let finished =
+            SignedDuty::Preferences(SignedObject { message: preferences, signature }.into());
         assert_eq!(
             queries(&completed),
             [BeaconRequest::Submit { duty: duty_of_kind(kind), finished }],
@@ -1020,7 +1021,7 @@ fn block_is_submitted_without_our_own_signature() {
     let outputs = operator.combine_all(outputs);
     let submitted_block = queries(&outputs).into_iter().find_map(|query| match query {
         BeaconRequest::Submit { finished: SignedDuty::Block(proposal, signature), .. } => {
-            Some((proposal, signature))
+            Some((proposal, signature.bls()?))
         }
         _ => None,
     });

@@ -595,7 +595,9 @@ fn is_about_votes(output: &Output) -> bool {
     match output {
         Output::SetAlarm { alarm, .. } => match alarm {
             Alarm::SlotStart(_) => true,
-            Alarm::HandOverPayload(_) | Alarm::RequestContents(_) => false,
+            Alarm::HandOverBlock(_) | Alarm::HandOverPayload(_) | Alarm::RequestContents(_) => {
+                false
+            }
             Alarm::Due(duty)
             | Alarm::Recheck(duty)
             | Alarm::RoundEnd(duty, _)
@@ -710,7 +712,7 @@ pub(crate) fn shares_of(job: &SlotJob) -> Vec<u8> {
 pub(crate) fn submissions(outputs: &[Output]) -> Vec<SingleAttestation> {
     let submitted = |query| match query {
         BeaconRequest::Submit { finished: SignedDuty::Attestations(attestations), .. } => {
-            attestations
+            attestations.iter().map(|one| one.bls().unwrap()).collect()
         }
         _ => Vec::new(),
     };

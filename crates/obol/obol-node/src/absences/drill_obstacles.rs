@@ -162,6 +162,7 @@ mod tests {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         NodeView {
             at_ms: NOW,

@@ -164,8 +164,8 @@ async fn signed_envelope(
     let with_blobs = headers.get("eth-blob-data-included").is_some_and(|value| value == "true");
     let (slot, signature) = if is_ssz(&headers) {
         let read = SignedExecutionPayloadEnvelope::read(&handle.0.spec, &body, with_blobs);
-        read.map(|(slot, _, signature)| (slot, signature))
-            .map_err(|error| bad_request(error.to_string()))?
+        let (slot, _, signature) = read.map_err(|error| bad_request(error.to_string()))?;
+        (slot, signature.bls().ok_or_else(|| bad_request("the signature isn't BLS"))?)
     } else {
         let read = if with_blobs {
             serde_json::from_slice(&body)

@@ -125,8 +125,12 @@ pub(super) fn has_charon_form(block: &Proposal) -> bool {
 pub(super) fn encode_signed_block(block: &Proposal, signature: &SignatureBytes) -> Vec<u8> {
     let fork = block.fork;
     if has_charon_form(block) {
-        ProposalEnvelope { fork, form: BlockForm::Full, value: &block.published(signature) }
-            .encode()
+        ProposalEnvelope {
+            fork,
+            form: BlockForm::Full,
+            value: &block.published(&(*signature).into()),
+        }
+        .encode()
     } else {
         ProposalEnvelope { fork, form: block.form(), value: &block.signed(signature) }.encode()
     }

@@ -185,7 +185,7 @@ pub fn encode(spec: &ChainSpec, set: &PartialSet) -> Result<Vec<u8>, SetRejectio
 /// Source: obol-gloas.md 2.5.
 pub fn encode_whole_envelope(set: &PartialSet, block: &Proposal) -> Result<Vec<u8>, SetRejection> {
     encode_with(set, |partial| {
-        block.signed_contents(&partial.signature).ok_or(SetRejection::NoEnvelope)
+        block.signed_contents(&partial.signature.into()).ok_or(SetRejection::NoEnvelope)
     })
 }
 

@@ -260,8 +260,10 @@ fn read(
             // Charon sends the full envelope in SSZ, and Hearth sends the short form in JSON.
             let from_full_envelope = |bytes: &[u8]| {
                 let with_blobs = true;
-                SignedExecutionPayloadEnvelope::read(spec, bytes, with_blobs)
-                    .map_err(|wrong| Malformed::Ssz(wrong.what))
+                let (slot, root, signature) =
+                    SignedExecutionPayloadEnvelope::read(spec, bytes, with_blobs)
+                        .map_err(|wrong| Malformed::Ssz(wrong.what))?;
+                Ok((slot, root, signature.bls().ok_or(Malformed::Ssz("signature"))?))
             };
             let from_short_form = |SignedPayload { slot, envelope_root, signature }| {
                 Ok((slot, envelope_root, signature))

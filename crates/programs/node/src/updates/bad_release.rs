@@ -113,6 +113,7 @@ impl Node {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         let mut view = NodeView {
             at_ms: now_ms,

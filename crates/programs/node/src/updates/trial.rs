@@ -288,6 +288,7 @@ mod tests {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         for (name, network, first) in
             [("started within an epoch", Some(network), 250_000), ("unknown chain", None, 160_000)]

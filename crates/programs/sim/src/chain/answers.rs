@@ -6,6 +6,7 @@ use std::sync::Arc;
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
 use hearth_types::{ForkName, Proposal, Root, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
+use super::izar::bls_only;
 use super::{BeaconNodeId, BranchId, Chain, Rejection};
 
 /// One beacon node's view of the chain.
@@ -129,8 +130,10 @@ impl Chain {
             BeaconRequest::Block { slot, randao_reveal, builders_until, builders } => {
                 let asks_builders = builders_until.is_some();
                 let requests = builders.iter().map(|builder| &builder.auth);
-                let proposal = self
-                    .produce(node, slot, slot.saturating_sub(1), &randao_reveal, asks_builders)
+                let proposal = bls_only(randao_reveal.bls())
+                    .and_then(|reveal| {
+                        self.produce(node, slot, slot.saturating_sub(1), &reveal, asks_builders)
+                    })
                     .and_then(
                         |own| if asks_builders { self.prefer_bid(own, requests) } else { Ok(own) },
                     )
@@ -180,7 +183,7 @@ impl Chain {
                     }
                     Announcement::Preferences(signed) => {
                         // The HTTP client doesn't report a rejected repeat either.
-                        let _outcome = self.submit_preferences(node, &signed);
+                        let _outcome = signed.bls().map(|it| self.submit_preferences(node, &it));
                     }
                     Announcement::Builders(builders) => {
                         for builder in builders {

@@ -277,7 +277,7 @@ fn signed_envelope(
     signer: ValidatorIndex,
 ) -> SignedExecutionPayloadEnvelope {
     let message = NonSlashableMessage::Payload { slot: SLOT, root: block.payload.unwrap().root };
-    block.signed_payload(&sign(chain, message, signer)).unwrap()
+    block.signed_payload(&sign(chain, message, signer).into()).unwrap()
 }
 
 fn submit_envelope(

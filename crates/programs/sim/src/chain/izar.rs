@@ -2,25 +2,20 @@
 
 use hearth_types::{Epoch, Slot};
 
-use super::Chain;
+use super::{Chain, Rejection};
+
+/// Refuses what has no BLS form, because it has one of Izar's signatures.
+pub(super) fn bls_only<T>(signed: Option<T>) -> Result<T, Rejection> {
+    signed.ok_or(Rejection::Elsewhere("kind of signature"))
+}
 
 impl Chain {
-    /// Applies Izar's rules from the end of the fork schedule on.
-    pub(crate) const fn enable_izar(&mut self) {
-        self.has_izar = true;
-    }
-
-    /// The epoch from which Izar's rules apply. `None` if this chain doesn't have them.
+    /// The epoch from which Izar's rules apply, if it's scheduled.
     pub(crate) fn izar(&self) -> Option<Epoch> {
-        self.has_izar.then_some(self.spec.forks.horizon())
+        self.spec.izar().map(|izar| izar.epoch)
     }
 
     pub(crate) fn is_izar(&self, slot: Slot) -> bool {
         self.izar().is_some_and(|izar| izar <= self.spec.epoch_of(slot))
-    }
-
-    /// Whether the payload of `slot` is separate from its block.
-    pub(crate) fn has_envelopes(&self, slot: Slot) -> bool {
-        self.spec.is_gloas(slot) || self.is_izar(slot)
     }
 }

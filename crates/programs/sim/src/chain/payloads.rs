@@ -167,7 +167,7 @@ impl Chain {
 
     /// Whether a proposer from outside the simulation withholds the payload of `slot`.
     pub(crate) fn is_withheld(&self, slot: Slot) -> bool {
-        self.has_envelopes(slot)
+        self.spec.is_gloas(slot)
             && slot.get() % WITHHELD_EVERY == WITHHELD_EVERY - 1
             && self.proposer(slot).is_none()
     }

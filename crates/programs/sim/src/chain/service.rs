@@ -17,6 +17,7 @@ use hearth_types::{
     ValidatorRegistration, VoluntaryExit, Voters, is_aggregator, is_sync_aggregator,
 };
 
+use super::izar::bls_only;
 use super::{BeaconNodeId, Chain, Rejection, SlashableMessage};
 
 /// The committee length that duties report if the chain doesn't assign all duties. It's the longest
@@ -646,10 +647,10 @@ impl Chain {
     ) -> Result<(), Rejection> {
         let outcomes: Vec<Result<(), Rejection>> = match finished {
             SignedDuty::Attestations(all) => {
-                all.into_iter().map(|one| self.submit_at(node, one)).collect()
+                all.iter().map(|one| self.submit_at(node, bls_only(one.bls())?)).collect()
             }
             SignedDuty::Block(proposal, signature) => {
-                vec![self.publish_block(&proposal, &signature, now)]
+                vec![self.publish_block(&proposal, &bls_only(signature.bls())?, now)]
             }
             SignedDuty::Aggregates(all) => {
                 all.iter().map(|one| self.submit_aggregate(one)).collect()
@@ -666,10 +667,13 @@ impl Chain {
                     proposal.signed_payload(&signature).ok_or(Rejection::Elsewhere("payload"))?;
                 vec![self.submit_envelope(node, &envelope.bytes, envelope.with_blobs, now)]
             }
-            SignedDuty::PayloadAttestations(all) => {
-                all.iter().map(|one| self.submit_payload_attestation(one)).collect()
+            SignedDuty::PayloadAttestations(all) => all
+                .iter()
+                .map(|one| self.submit_payload_attestation(&bls_only(one.bls())?))
+                .collect(),
+            SignedDuty::Preferences(signed) => {
+                vec![self.submit_preferences(node, &bls_only(signed.bls())?)]
             }
-            SignedDuty::Preferences(signed) => vec![self.submit_preferences(node, &signed)],
         };
         outcomes.into_iter().collect()
     }

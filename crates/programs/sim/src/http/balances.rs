@@ -379,7 +379,7 @@ impl Ledger {
 
     fn upgrade_to_izar(&self, index: ValidatorIndex, validator: &mut Validator, chain: &Chain) {
         let spec = chain.spec();
-        let fork = spec.forks.horizon();
+        let Some(fork) = chain.izar() else { return };
         let finalized = final_slot(spec, spec.first_slot(fork));
         let registration = self.state.final_registration(index, finalized);
         validator.upgrade_to_izar(registration, fork, &self.state.constants);

@@ -136,8 +136,6 @@ struct Queue {
     changes: u64,
     /// Whether the beacon nodes lack the endpoint for pending deposits.
     is_hidden: bool,
-    /// Whether deposits are refunded from the end of the fork schedule on.
-    has_izar: bool,
     refunds: Vec<Refund>,
 }
 
@@ -254,8 +252,9 @@ impl Deposits {
             .collect()
     }
 
-    pub(super) fn refund_from_izar(&self) {
-        self.change().has_izar = true;
+    /// Counts a change to the chain that affects the queue, such as Izar's date.
+    pub(super) fn note_change(&self) {
+        drop(self.change());
     }
 
     /// The deposits that have been paid back so far.
@@ -326,8 +325,10 @@ impl Queue {
     fn advance(&mut self, spec: &ChainSpec, head: Slot) {
         let final_until = final_slot(spec, head);
         let now = spec.epoch_of(head);
-        if self.has_izar && now >= spec.forks.horizon() {
-            return self.refund(spec.first_slot(spec.forks.horizon()));
+        if let Some(izar) = spec.izar()
+            && now >= izar.epoch
+        {
+            return self.refund(spec.first_slot(izar.epoch));
         }
 
         let (due, waiting): (Vec<PendingDeposit>, Vec<PendingDeposit>) = self

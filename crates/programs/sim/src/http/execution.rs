@@ -239,8 +239,9 @@ pub(super) fn log_entry(log: &ContractLog, spec: &ChainSpec, transaction: Option
 /// As with Geth, a fork at genesis has the time 0, and there is only a last fork if there is a next
 /// one.
 fn fork_config(spec: &ChainSpec, contracts: &Contracts, head: Slot) -> Value {
-    // The horizon stands for Izar, which has no execution part.
-    let epochs = spec.forks.forks().iter().map(|fork| fork.epoch);
+    // Izar has no execution part.
+    let forks = spec.forks.forks().iter().filter(|fork| fork.name != hearth_types::ForkName::Izar);
+    let epochs = forks.map(|fork| fork.epoch);
     let starts = epochs.filter(|epoch| *epoch != Epoch::FAR_FUTURE).map(|it| spec.first_slot(it));
     let (past, upcoming): (Vec<_>, Vec<_>) = starts.partition(|start| *start <= head);
 

@@ -14,7 +14,8 @@ use axum::{Json, Router};
 pub(super) use contract::Registry;
 pub use contract::{ContractCode, REGISTRATION_CONTRACT, RegistrationContract};
 use hearth_types::{
-    ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, Slot, ValidatorPubkey,
+    ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot,
+    ValidatorPubkey,
 };
 use serde_json::{Value, json};
 
@@ -25,7 +26,7 @@ use super::{Behavior, SharedChain, data, refuse};
 use crate::requests::izar::RegistrationRequest;
 pub use crate::requests::izar::{IzarKey, Registration};
 
-pub(super) const FORK_VERSION: ForkVersion = ForkVersion::new([9, 0, 0, 0x42]);
+const FORK_VERSION: ForkVersion = ForkVersion::new([9, 0, 0, 0x42]);
 /// Close to what Geth estimates for a registration.
 const REGISTRATION_GAS: u64 = 250_000;
 
@@ -34,11 +35,16 @@ impl SharedChain {
     /// [`Epoch::FAR_FUTURE`], the fork has no date yet. Requests wait until Heze.
     pub fn schedule_izar(&self, epoch: Epoch) {
         let mut chain = self.lock();
-        if let Ok(forks) = ForkSchedule::new(chain.spec().forks.forks().to_vec(), epoch) {
+        let mut forks = chain.spec().forks.forks().to_vec();
+        forks.retain(|fork| fork.name != ForkName::Izar);
+        if epoch != Epoch::FAR_FUTURE {
+            forks.push(ScheduledFork { name: ForkName::Izar, epoch, version: FORK_VERSION });
+        }
+        if let Ok(forks) = ForkSchedule::new(forks, chain.spec().forks.horizon()) {
             chain.plan(forks);
         }
-        chain.enable_izar();
-        self.deposits.refund_from_izar();
+
+        self.deposits.note_change();
         self.balances.with_contracts(|contracts, _| {
             contracts.registry.get_or_insert_with(|| Registry::new(chain_id(chain.spec())));
         });
@@ -161,7 +167,7 @@ async fn whole_state(State(shared): State<SharedChain>, Path(id): Path<String>) 
     ]);
     state.extend(list.map(|list| ("validator_pq_registrations".to_owned(), list)));
 
-    let version = chain.spec().fork_at(slot).map_or("izar", ForkName::as_str);
+    let version = chain.spec().fork_at(slot).map_or("unknown", ForkName::as_str);
     let body = json!({
         "version": version,
         "execution_optimistic": false,

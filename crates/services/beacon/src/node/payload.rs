@@ -16,8 +16,8 @@ use futures::FutureExt as _;
 use hearth_duties::ProposalBasis;
 use hearth_types::{
     BuilderPreferences, ChainSpec, Epoch, ForkName, Gwei, PayloadAttestationMessage, PayloadStatus,
-    Proposal, ProposerPreferences, PtcDuty, Root, ShapeError, SignatureBytes,
-    SignedBuilderRequestAuth, SignedObject, Slot, ValidatorIndex,
+    Proposal, ProposerPreferences, PtcDuty, Root, ShapeError, SignedBuilderRequestAuth,
+    SignedObject, Slot, ValidatorIndex, ValidatorSignature,
 };
 use hearth_web::Secrets;
 use serde::Serialize;
@@ -98,14 +98,17 @@ impl<'a> BuilderConfig<'a> {
     }
 }
 
-/// The error for a block that doesn't fit the fork's table. Heze's specification isn't final, so
-/// its table is the likely cause, and not the beacon node.
+/// Marks the failure of a block request whose response doesn't fit a table that follows a draft.
+pub const DRAFT_MISMATCH: &str = "the block doesn't match this version's draft";
+
+/// The error for a block that doesn't fit the fork's table. From Heze on, the specification isn't
+/// final, so the table is the likely cause, and not the beacon node.
 fn unreadable_block(fork: ForkName, misshapen: ShapeError) -> Problem {
-    if fork != ForkName::Heze {
+    if fork < ForkName::Heze {
         return Problem::Malformed(misshapen.to_string());
     }
     Problem::Malformed(format!(
-        "the block doesn't match this version's draft of the {} upgrade ({misshapen}). Update Hearth",
+        "{DRAFT_MISMATCH} of the {} upgrade ({misshapen}). Update Hearth",
         fork.as_str()
     ))
 }
@@ -204,7 +207,7 @@ impl BeaconNode {
     pub(crate) async fn post_envelope(
         &self,
         proposal: &Proposal,
-        signature: &SignatureBytes,
+        signature: &ValidatorSignature,
     ) -> Result<(), BeaconError> {
         let Some(payload) = proposal.signed_payload(signature) else { return Ok(()) };
         let with_blobs = if payload.with_blobs { "true" } else { "false" };
@@ -226,7 +229,7 @@ impl BeaconNode {
     ) -> Result<Vec<PtcDuty>, BeaconError> {
         let route = per_validator(DUTIES, validators.len());
         let path = format!("/eth/v1/validator/duties/ptc/{epoch}");
-        let duties = self.post(route, &path, &validators, wire::verified_data).await?;
+        let duties = self.post(route, &path, &validators, wire::duties).await?;
         check::payload_duties(spec, epoch, validators, duties)
             .map_err(|wrong| self.wrong_answer_error(DUTIES, wrong))
     }
@@ -269,9 +272,10 @@ impl BeaconNode {
     pub async fn submit_preferences(
         &self,
         fork: ForkName,
-        preferences: &[SignedObject<ProposerPreferences>],
+        preferences: &[SignedObject<ProposerPreferences, ValidatorSignature>],
     ) -> Result<Vec<Rejection>, BeaconError> {
-        let mut rejections = match self.submit_batch(PREFERENCES, preferences, Some(fork)).await {
+        let sent = self.submit_signed(PREFERENCES, preferences, fork, SignedObject::to_ssz);
+        let mut rejections = match sent.await {
             Err(BeaconError { problem: Problem::Status { message, .. }, .. })
                 if is_already_known(&message) =>
             {
@@ -287,7 +291,7 @@ impl BeaconNode {
     pub(crate) async fn announce_preferences(
         &self,
         fork: ForkName,
-        signed: &SignedObject<ProposerPreferences>,
+        signed: &SignedObject<ProposerPreferences, ValidatorSignature>,
     ) -> Result<(), BeaconError> {
         match self.submit_preferences(fork, std::slice::from_ref(signed)).await?.pop() {
             Some(rejection) => Err(self.http.error(PREFERENCES, rejection)),
@@ -343,9 +347,9 @@ impl BeaconNode {
     pub async fn submit_payload_votes(
         &self,
         fork: ForkName,
-        votes: &[PayloadAttestationMessage],
+        votes: &[PayloadAttestationMessage<ValidatorSignature>],
     ) -> Result<Vec<Rejection>, BeaconError> {
-        self.submit_batch(VOTES, votes, Some(fork)).await
+        self.submit_signed(VOTES, votes, fork, PayloadAttestationMessage::to_ssz).await
     }
 }
 
@@ -364,7 +368,10 @@ mod tests {
             BuilderPreferences {
                 proposer_pubkey: ValidatorPubkey::new([1; 48]),
                 url: builder.url.into_bytes(),
-                auth: SignedBuilderRequestAuth { message, signature: SignatureBytes::new([2; 96]) },
+                auth: SignedBuilderRequestAuth {
+                    message,
+                    signature: hearth_types::SignatureBytes::new([2; 96]),
+                },
                 max_execution_payment: Gwei::new(0),
             }
         });

@@ -12,8 +12,8 @@ use futures::FutureExt as _;
 use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, BuilderPreferences,
     ChainSpec, CommitteeIndex, ContributionAndProof, Epoch, ExecutionAddress, ForkName, Proposal,
-    ProposerDuty, Root, SignatureBytes, SignedObject, Slot, SyncCommitteeMessage, SyncContribution,
-    SyncDuty, ValidatorIndex, ValidatorRegistration, VoluntaryExit,
+    ProposerDuty, RandaoReveal, Root, SignedObject, Slot, SyncCommitteeMessage, SyncContribution,
+    SyncDuty, ValidatorIndex, ValidatorRegistration, ValidatorSignature, VoluntaryExit,
 };
 use serde::Serialize;
 
@@ -72,11 +72,14 @@ const NOT_IMPORTED: &str = "forwarded to other nodes, but not imported. ";
 const MAX_PARTS: usize = 64;
 const SYNC_DUTIES: &str = "/eth/v1/validator/duties/sync/{epoch}";
 
+/// Encodes an entry of a batch. It has a fixed length, so a list is its entries in a row.
+type ToSsz<T> = fn(&T) -> Vec<u8>;
+
 /// The parameters of a request to produce a block.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct BlockOrder {
     pub(crate) slot: Slot,
-    pub(crate) randao_reveal: SignatureBytes,
+    pub(crate) randao_reveal: RandaoReveal,
     pub(crate) graffiti: Option<Root>,
     /// The `builder_boost_factor`: a percentage that a builder's bid is multiplied by before it's
     /// compared with the local payload. 0 excludes builders.
@@ -125,8 +128,8 @@ impl BeaconNode {
     ) -> Result<Vec<ProposerDuty>, BeaconError> {
         let [v2, v1] =
             [2, 1].map(|version| format!("/eth/v{version}/validator/duties/proposer/{epoch}"));
-        let v2 = self.get(super::payload::PROPOSERS, &v2, None, wire::verified_data);
-        let v1 = self.get(PROPOSERS, &v1, None, wire::verified_data);
+        let v2 = self.get(super::payload::PROPOSERS, &v2, None, wire::duties);
+        let v1 = self.get(PROPOSERS, &v1, None, wire::duties);
         let duties = self
             .absent_routes
             .or_replacement(OptionalRoute::ProposersV2, v2.boxed(), v1.boxed())
@@ -216,7 +219,7 @@ impl BeaconNode {
     pub(crate) async fn publish_block(
         &self,
         proposal: &Proposal,
-        signature: &SignatureBytes,
+        signature: &ValidatorSignature,
     ) -> Result<(), BeaconError> {
         let route = if is_blinded(proposal) { PUBLISH_BLINDED } else { PUBLISH };
         let builder = self.builder_of(proposal.header.root());
@@ -475,16 +478,55 @@ impl BeaconNode {
         }
     }
 
+    /// Submits a batch in JSON; see [`Self::submit_parts`].
+    async fn submit_batch<T: Serialize>(
+        &self,
+        route: Route,
+        entries: &[T],
+        fork: Option<ForkName>,
+    ) -> Result<Vec<Rejection>, BeaconError> {
+        self.submit_parts(route, entries, fork, None).await
+    }
+
+    /// Submits a batch of messages that also exist from Izar on. They're then sent in SSZ, which is
+    /// half the size, and the only form that every client is known to take.
+    pub(super) async fn submit_signed<T: Serialize>(
+        &self,
+        route: Route,
+        entries: &[T],
+        fork: ForkName,
+        to_ssz: ToSsz<T>,
+    ) -> Result<Vec<Rejection>, BeaconError> {
+        let to_ssz = if fork >= ForkName::Izar { Some(to_ssz) } else { None };
+        self.submit_parts(route, entries, Some(fork), to_ssz).await
+    }
+
+    async fn post_list<T: Serialize>(
+        &self,
+        route: Route,
+        entries: &[T],
+        fork: Option<ForkName>,
+        to_ssz: Option<ToSsz<T>>,
+    ) -> Result<(), BeaconError> {
+        let limit = self.request_timeout(self.timeouts.submit);
+        let (Some(fork), Some(to_ssz)) = (fork, to_ssz) else {
+            return self.http.post(route, route.name, json(&entries), fork, limit).await.map(drop);
+        };
+        let body = Vec::from_iter(entries.iter().flat_map(to_ssz));
+        self.http.post_ssz(route, body, &[(CONSENSUS_VERSION, fork.as_str())], limit).await
+    }
+
     /// Submits a batch, and returns the entries that the node rejected.
     ///
     /// Some nodes reject a whole batch because of one bad entry, without saying which. The batch is
     /// then split in half repeatedly, so that the good entries get through. That takes many
     /// requests, so a duty only does it once, when a retry of the whole batch hasn't helped.
-    pub(super) async fn submit_batch<T: Serialize>(
+    async fn submit_parts<T: Serialize>(
         &self,
         route: Route,
         entries: &[T],
         fork: Option<ForkName>,
+        to_ssz: Option<ToSsz<T>>,
     ) -> Result<Vec<Rejection>, BeaconError> {
         // Each part comes with the position of its first entry in `entries`.
         let mut parts = VecDeque::from([(0, entries)]);
@@ -493,9 +535,7 @@ impl BeaconNode {
         let mut first_refusal = None;
         let may_split = self.refusals().is_none_or(|earlier| earlier == 1);
         while let Some((offset, part)) = parts.pop_front() {
-            let limit = self.request_timeout(self.timeouts.submit);
-            let Err(error) = self.http.post(route, route.name, json(&part), fork, limit).await
-            else {
+            let Err(error) = self.post_list(route, part, fork, to_ssz).await else {
                 continue;
             };
 

@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use hearth_duties::BeaconFailure;
 use hearth_types::{
-    AttesterDuty, ChainSpec, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey,
+    AttesterDuty, ChainSpec, Epoch, ForkName, ProposerDuty, Root, Slot, ValidatorIndex,
+    ValidatorPubkey,
 };
 
 use super::query::ReadFailure;
@@ -17,7 +18,7 @@ use super::request::{BlockReadRequest, BlockReadResponse};
 use super::source::{ChainSource, reader_timeout};
 use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
-use crate::error::{BeaconError, Problem};
+use crate::error::{BeaconError, Problem, WrongAnswer};
 use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BLOCK, BeaconNode, KEYS_PER_POST};
 use crate::nodes::BeaconNodes;
@@ -76,23 +77,32 @@ impl BeaconNodes {
 }
 
 impl BeaconNode {
-    /// Returns the block for a header from the cache, or downloads it, as SSZ if the node serves
-    /// that.
+    /// Returns the block that belongs to a header.
     pub(super) async fn block_for_header(
         &self,
         spec: &ChainSpec,
         header: BlockHeader,
     ) -> Result<Block, BeaconError> {
+        let check = |block| check::block_matches_header(header, block);
+        self.cached_block(spec, header.root, check).await
+    }
+
+    /// Returns a block from the cache, or downloads it, as SSZ if the node serves that. Only one
+    /// that passes `check` is cached. Of its signatures, only the leaves are kept.
+    pub(crate) async fn cached_block(
+        &self,
+        spec: &ChainSpec,
+        root: Root,
+        check: impl FnOnce(Block) -> Result<Block, WrongAnswer>,
+    ) -> Result<Block, BeaconError> {
         let mut recent = self.shared_reads.blocks.lock().await;
-        if let Some((_, block)) = recent.iter().find(|(root, _)| *root == header.root) {
+        if let Some((_, block)) = recent.iter().find(|(known, _)| *known == root) {
             return Ok(block.clone());
         }
 
-        let block = self.load_block(spec, header.root).await?;
-        let block = check::block_matches_header(header, block)
-            .map_err(|wrong| self.wrong_answer_error(BLOCK.name, wrong))?;
-
-        recent.push_back((header.root, block.clone()));
+        let block = self.load_block(spec, root).await?;
+        let block = check(block).map_err(|wrong| self.wrong_answer_error(BLOCK.name, wrong))?;
+        recent.push_back((root, block.clone()));
         if recent.len() > MAX_CACHED_BLOCKS {
             recent.pop_front();
         }
@@ -193,6 +203,14 @@ impl ChainSource for NodeSource<'_> {
 
     async fn block(&self, header: BlockHeader) -> Result<Block, BeaconFailure> {
         self.track_timeout(self.client().block_for_header(self.spec, header).await)
+    }
+
+    async fn proposers(&self, epoch: Epoch) -> Result<Vec<ProposerDuty>, BeaconFailure> {
+        self.track_timeout(self.client().proposer_duties(self.spec, epoch).await)
+    }
+
+    async fn header_in(&self, slot: Slot) -> Result<Option<BlockHeader>, BeaconFailure> {
+        self.track_timeout(self.client().header(BlockId::Slot(slot)).await)
     }
 
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{Activity, AttestationData, Epoch, Slot, ValidatorPubkey};
+use hearth_types::{Activity, AttestationData, Duty, Epoch, Slot, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::inclusion::NotCounted;
@@ -45,6 +45,9 @@ pub struct AttestationReport {
     pub requested_in_epoch: Epoch,
     /// Attestations in the blocks that no earlier read has covered.
     pub attestations: Vec<(ValidatorPubkey, AttestationData)>,
+    /// From Izar on, the leaves of those attestations, and of the blocks that the validators have
+    /// proposed since the last read. The first read goes back to the start of its epoch.
+    pub leaves: Vec<UsedLeaf>,
     /// The slot of the head up to which blocks have been read, for all duties in this epoch and the
     /// previous one. `None` if the read failed.
     pub read_until_slot: Option<Slot>,
@@ -55,6 +58,16 @@ pub struct AttestationReport {
     pub blocks_failure: Option<ReadFailure>,
     /// Set if attestation rewards were needed in place of blocks, and no beacon node served them.
     pub rewards_failure: Option<ReadFailure>,
+}
+
+/// The leaf of a signature in a block. One that this cluster wouldn't use proves that another client
+/// has the key, as far as the beacon node can be trusted.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct UsedLeaf {
+    pub validator: ValidatorPubkey,
+    /// An attestation or a block.
+    pub duty: Duty,
+    pub leaf: u32,
 }
 
 /// What the chain shows about a validator that is under a doppelganger check.

@@ -119,6 +119,7 @@ impl BlockReadRequest {
         }
 
         report.read_until_slot = state.read_until_slot;
+        report.leaves = state.search.take_leaves();
         report.attestations = state.search.take_attestations();
         report.attestations.retain(|(validator, _)| query.validators.contains(validator));
 
@@ -317,7 +318,7 @@ async fn read_rewards_from_any_node(
                 continue;
             }
 
-            outcome = search.read_rewards(source, epoch, &validators).await;
+            outcome = search.read_rewards(spec, source, epoch, &validators).await;
             if outcome.is_ok() {
                 break;
             }

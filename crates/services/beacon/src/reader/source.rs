@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{AttesterDuty, ChainSpec, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    AttesterDuty, ChainSpec, Epoch, ProposerDuty, Root, Slot, ValidatorIndex, ValidatorPubkey,
+};
 
 use super::query::ReadFailure;
 use crate::wire::{Block, BlockHeader, Committee, ValidatorDuties};
@@ -54,6 +56,16 @@ pub trait ChainSource {
 
     /// Returns the block that `header` belongs to.
     async fn block(&self, header: BlockHeader) -> Result<Block, BeaconFailure>;
+
+    /// The proposers of the current epoch. This is only asked from Izar on.
+    async fn proposers(&self, _epoch: Epoch) -> Result<Vec<ProposerDuty>, BeaconFailure> {
+        Ok(Vec::new())
+    }
+
+    /// Header of the block in one of their slots, or `None` if the node has none.
+    async fn header_in(&self, _slot: Slot) -> Result<Option<BlockHeader>, BeaconFailure> {
+        Ok(None)
+    }
 
     /// Committees of a recent slot. `head` is the head root that the node has just reported.
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure>;

@@ -7,6 +7,9 @@
 //! - Parent roots link a current head (see [`NodeRead::is_current`]) back to the slot of that duty.
 //! - Every block in between has been read, and none contains its attestation.
 //!
+//! From Izar on, an active validator has no duty in most epochs, and may not be found by its BLS
+//! key. Neither counts as silence.
+//!
 //! A reorg invalidates any silence and any committees that depend on a replaced block. It never
 //! invalidates an attestation, which was signed even if its block is orphaned.
 //!
@@ -18,11 +21,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use hearth_types::{
-    Activity, AttestationData, ChainSpec, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey,
+    Activity, AttestationData, ChainSpec, Duty, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey,
 };
 
 use super::links::{Branch, HeaderCache};
-use super::query::{AttestationQuery, ReadFailure, SearchDepth, oldest_reported, reported_epochs};
+use super::proposals::ProposalSearch;
+use super::query::{
+    AttestationQuery, ReadFailure, SearchDepth, UsedLeaf, oldest_reported, reported_epochs,
+};
 use super::source::ChainSource;
 use crate::inclusion::{CommitteePositions, last_block_for};
 use crate::wire::{Block, BlockHeader, ValidatorDuties};
@@ -51,6 +57,8 @@ pub(super) struct AttestationSearch {
     head: Option<BlockHeader>,
     /// Attestations that haven't been reported yet.
     unreported: Vec<(ValidatorPubkey, AttestationData)>,
+    unreported_leaves: Vec<UsedLeaf>,
+    proposals: ProposalSearch,
     /// Total number of blocks read so far.
     blocks_read: u64,
 }
@@ -62,6 +70,8 @@ struct ChainState {
     index_and_active_epochs: Option<(ValidatorIndex, Range<Epoch>)>,
     /// The earliest epoch in which the validator could become active, if it isn't already.
     next_activation: Epoch,
+    /// Whether it wasn't found after Izar, where it may still be active under its new key.
+    is_lost: bool,
 }
 
 /// What is known about the validators' attestations in one epoch.
@@ -74,12 +84,15 @@ struct EpochAttestations {
     /// Validators that a beacon node with a current head has shown to be silent. This is cleared
     /// whenever a new epoch begins, and has to be shown again.
     silent: BTreeSet<ValidatorPubkey>,
+    /// From Izar on, the validators that had no duty, or whose rewards show no attestation.
+    inconclusive: BTreeSet<ValidatorPubkey>,
 }
 
 /// A slot in which some of the validators must attest.
 #[derive(Debug)]
 struct DutySlot {
-    /// Their positions in the slot's committees.
+    /// Their positions in the slot's committees. From Izar on, it has everyone's, because the order
+    /// of an attestation's signatures depends on all its attesters.
     committee_positions: CommitteePositions,
     /// The validators whose duty these committees confirm.
     members: BTreeMap<ValidatorIndex, ValidatorPubkey>,
@@ -152,16 +165,33 @@ impl AttestationSearch {
                 .recent_epochs()
                 .all(|epoch| self.validators_with_unknown_duty(query, epoch).is_empty())
             && self.open_duties(spec, query).is_empty()
+            && self.proposals.is_idle(spec, query.now)
     }
 
     /// Brings the search up to one beacon node's head, and returns the slot of that head.
+    pub(super) async fn read_blocks(
+        &mut self,
+        read: &NodeRead<'_, impl ChainSource>,
+    ) -> Result<Slot, ReadFailure> {
+        let head = self.read_attestations(read).await?;
+        if read.spec.is_izar(read.query.now) {
+            let with_index =
+                |key: &ValidatorPubkey| Some((self.index_if_active(key, self.epoch)?, *key));
+            let active = BTreeMap::from_iter(read.query.validators.iter().filter_map(with_index));
+            self.proposals.list(read.spec, read.source, self.epoch, &active).await?;
+            self.proposals.read(read.source, head, &mut self.unreported_leaves).await?;
+        }
+        Ok(head)
+    }
+
+    /// The part of [`Self::read_blocks`] that looks for attestations.
     ///
     /// Each pass fetches the missing duties, the head's branch and the missing committees. New
     /// committees start another pass. The last pass scans the blocks and records the silences.
     ///
     /// Without the validators or a usable head, the read fails at once. Other failures wait until
     /// the end, in this order of priority: duties or committees, the branch, the blocks.
-    pub(super) async fn read_blocks(
+    async fn read_attestations(
         &mut self,
         read: &NodeRead<'_, impl ChainSource>,
     ) -> Result<Slot, ReadFailure> {
@@ -225,6 +255,7 @@ impl AttestationSearch {
     /// Learns from the rewards of a past epoch which of these validators attested in it.
     pub(super) async fn read_rewards(
         &mut self,
+        spec: &ChainSpec,
         source: &impl ChainSource,
         epoch: Epoch,
         validators: &[ValidatorPubkey],
@@ -238,12 +269,18 @@ impl AttestationSearch {
         }
 
         let indexes: Vec<_> = active.keys().copied().collect();
-        let rewarded = source.rewards(epoch, &indexes).await?;
+        let is_izar = spec.is_izar(spec.first_slot(epoch));
+        let rewarded = match source.rewards(epoch, &indexes).await {
+            // Prysm has no rewards for an epoch in which only some validators attest.
+            Err(_) if is_izar => BTreeMap::new(),
+            rewarded => rewarded?,
+        };
 
         let attestations = self.epochs.entry(epoch).or_default();
         for (index, validator) in active {
             match rewarded.get(&index) {
                 Some(true) => attestations.attested.insert(validator),
+                _ if is_izar => attestations.inconclusive.insert(validator),
                 Some(false) => attestations.silent.insert(validator),
                 None => return Err(ReadFailure::ValidatorOmitted(epoch)),
             };
@@ -253,11 +290,17 @@ impl AttestationSearch {
 
     /// Returns whether a validator has attested in an epoch, as far as that is known.
     pub(super) fn activity(&self, validator: &ValidatorPubkey, epoch: Epoch) -> Option<Activity> {
+        if self.is_lost(validator) {
+            return Some(Activity::Unknown);
+        }
+
         let attestations = self.epochs.get(&epoch)?;
         if attestations.attested.contains(validator) {
             Some(Activity::Attested)
         } else if attestations.silent.contains(validator) {
             Some(Activity::Silent)
+        } else if attestations.inconclusive.contains(validator) {
+            Some(Activity::Unknown)
         } else {
             None
         }
@@ -269,10 +312,13 @@ impl AttestationSearch {
     }
 
     /// Returns a lower bound for the epochs of the validator's duties that could still be signed.
-    /// That is [`Epoch::FAR_FUTURE`] if it has exited, and `None` if its state hasn't been fetched.
+    /// That is [`Epoch::FAR_FUTURE`] if it has exited, and `None` if its state isn't known.
     pub(super) fn duties_from(&self, validator: &ValidatorPubkey) -> Option<Epoch> {
-        let ChainState { index_and_active_epochs: known, next_activation } =
-            self.validators.get(validator)?;
+        let ChainState { index_and_active_epochs: known, next_activation, is_lost: false } =
+            self.validators.get(validator)?
+        else {
+            return None;
+        };
         Some(match known {
             Some((_, active)) if active.end < self.epoch => Epoch::FAR_FUTURE,
             // An activation that isn't scheduled yet has a `start` in the far future, but could
@@ -285,6 +331,11 @@ impl AttestationSearch {
     /// Returns the attestations that were found since the last call.
     pub(super) fn take_attestations(&mut self) -> Vec<(ValidatorPubkey, AttestationData)> {
         std::mem::take(&mut self.unreported)
+    }
+
+    /// Returns the leaves that were found since the last call.
+    pub(super) fn take_leaves(&mut self) -> Vec<UsedLeaf> {
+        std::mem::take(&mut self.unreported_leaves)
     }
 
     pub(super) const fn blocks_read(&self) -> u64 {
@@ -309,20 +360,23 @@ impl AttestationSearch {
 
             let head_epoch = read.spec.epoch_of(read.synced_head);
             let next_activation = head_epoch.saturating_add(ACTIVATION_DELAY_EPOCHS);
+            let is_izar = read.spec.is_izar(read.query.now.max(read.synced_head));
             for pubkey in unknown {
                 let known = found.remove(&pubkey);
-                self.validators
-                    .insert(pubkey, ChainState { index_and_active_epochs: known, next_activation });
+                let is_lost = is_izar && known.is_none();
+                self.validators.insert(
+                    pubkey,
+                    ChainState { index_and_active_epochs: known, next_activation, is_lost },
+                );
             }
         }
 
         if read.is_current(read.synced_head) {
             for epoch in reported_epochs(self.epoch) {
-                let inactive = read
-                    .query
-                    .doppelganger_checks
-                    .keys()
-                    .filter(|key| self.index_if_active(key, epoch).is_none());
+                let inactive =
+                    read.query.doppelganger_checks.keys().filter(|key| {
+                        !self.is_lost(key) && self.index_if_active(key, epoch).is_none()
+                    });
                 let inactive: Vec<_> = inactive.copied().collect();
                 self.epochs.entry(epoch).or_default().silent.extend(inactive);
             }
@@ -344,12 +398,14 @@ impl AttestationSearch {
 
             let indexes: Vec<_> = missing.keys().copied().collect();
             for duty in read.source.duties(epoch, &indexes).await? {
-                if missing.get(&duty.validator_index) != Some(&duty.pubkey) {
+                // After Izar, a duty has the new key, and only its index leads to the BLS key.
+                let Some(&validator) = missing.get(&duty.validator_index) else { continue };
+                if duty.pubkey != validator && duty.pubkey.as_izar_key().is_none() {
                     continue;
                 }
 
                 let attestations = self.epochs.entry(epoch).or_default();
-                attestations.duties.insert(duty.pubkey, duty.slot);
+                attestations.duties.insert(validator, duty.slot);
 
                 // The slot's committees were searched without this validator, so fetch them again.
                 if let Some(duty_slot) = self.duty_slots.get(&duty.slot)
@@ -359,7 +415,10 @@ impl AttestationSearch {
                 }
             }
 
-            if !self.validators_with_unknown_duty(read.query, epoch).is_empty() {
+            let omitted = self.validators_with_unknown_duty(read.query, epoch);
+            if read.spec.is_izar(read.spec.first_slot(epoch)) {
+                self.epochs.entry(epoch).or_default().inconclusive.extend(omitted.into_values());
+            } else if !omitted.is_empty() {
                 return Err(ReadFailure::ValidatorOmitted(epoch));
             }
         }
@@ -379,7 +438,7 @@ impl AttestationSearch {
 
             let committees = read.source.committees(slot, head).await?;
             let places = CommitteePositions::find_in_committees(&committees, |index| {
-                expected.contains_key(&index)
+                read.spec.is_izar(slot) || expected.contains_key(&index)
             });
             let mut members = BTreeMap::new();
             for index in places.validators() {
@@ -519,6 +578,14 @@ impl AttestationSearch {
                     self.epochs.entry(epoch).or_default().attested.insert(*validator);
                     self.unreported.push((*validator, data));
                 }
+
+                // The bits have just been checked.
+                for (index, leaf) in attestation.leaves_by_attester(places).unwrap_or_default() {
+                    if let Some(&validator) = members.get(&index) {
+                        let duty = Duty::attester(*slot);
+                        self.unreported_leaves.push(UsedLeaf { validator, duty, leaf });
+                    }
+                }
             }
             scanned_blocks.insert(root);
         }
@@ -559,6 +626,10 @@ impl AttestationSearch {
         (self.epoch.saturating_sub(1).get()..=self.epoch.get()).rev().map(Epoch::new)
     }
 
+    fn is_lost(&self, validator: &ValidatorPubkey) -> bool {
+        self.validators.get(validator).is_some_and(|state| state.is_lost)
+    }
+
     fn index_if_active(&self, validator: &ValidatorPubkey, epoch: Epoch) -> Option<ValidatorIndex> {
         lookup_active_index(&self.validators, validator, epoch)
     }
@@ -572,9 +643,10 @@ impl AttestationSearch {
         let attestations = self.epochs.get(&epoch);
         let mut missing = BTreeMap::new();
         for validator in query.validators.iter() {
-            let has_duty = attestations
-                .is_some_and(|attestations| attestations.duties.contains_key(validator));
-            if !has_duty && let Some(index) = self.index_if_active(validator, epoch) {
+            let is_known = attestations.is_some_and(|known| {
+                known.duties.contains_key(validator) || known.inconclusive.contains(validator)
+            });
+            if !is_known && let Some(index) = self.index_if_active(validator, epoch) {
                 missing.insert(index, *validator);
             }
         }

@@ -79,7 +79,7 @@ fn block_of_builder() -> Vec<u8> {
 /// Requests the block of slot 77.
 async fn block(nodes: &BeaconNodes, budget_ms: u64) -> Result<Arc<Proposal>, BeaconFailure> {
     let slot = Slot::new(77);
-    let randao_reveal = SignatureBytes::new([5; 96]);
+    let randao_reveal = SignatureBytes::new([5; 96]).into();
     let query =
         BeaconRequest::Block { slot, randao_reveal, builders_until: None, builders: Vec::new() };
     match ask(nodes, budget_ms, query).await {
@@ -132,7 +132,7 @@ async fn builders_are_named_only_in_the_request_that_the_own_block_does_not_wait
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
     let nodes = nodes.with_proposals(hearth_beacon::Proposals { graffiti: None, builder: true });
     let slot = Slot::new(77);
-    let randao_reveal = SignatureBytes::new([5; 96]);
+    let randao_reveal = SignatureBytes::new([5; 96]).into();
     let now = spec.slot_start(slot);
     let answer = |query| {
         nodes.answer(RequestWithDeadline { query, until: now.saturating_add(PLENTY_MS) }, now)
@@ -179,7 +179,8 @@ async fn preferences_are_repeated_even_after_a_node_has_accepted_them() {
     node.script(PREFERENCES, [Act::Say(200, String::new())]);
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
 
-    ask(&nodes, 100, BeaconRequest::Announce(Announcement::Preferences(preferences()))).await;
+    ask(&nodes, 100, BeaconRequest::Announce(Announcement::Preferences(preferences().into())))
+        .await;
     nodes.finish().await;
     assert_eq!(node.seen(PREFERENCES).len(), 3);
 }
@@ -196,8 +197,10 @@ async fn preferences_that_a_node_has_from_gossip_count_as_accepted() {
             node.script(PREFERENCES, [respond(400, &body)]);
 
             let duty = Duty { slot: Slot::new(77), kind: DutyKind::ProposerPreferences };
-            let query =
-                BeaconRequest::Submit { duty, finished: SignedDuty::Preferences(preferences()) };
+            let query = BeaconRequest::Submit {
+                duty,
+                finished: SignedDuty::Preferences(preferences().into()),
+            };
             let response = node.outcome_of(PREFERENCES, ask(&nodes, PLENTY_MS, query)).await;
             assert_eq!(answered(response).is_ok(), is_accepted, "{body}");
         }
@@ -273,7 +276,7 @@ async fn builder_url_returns_only_to_its_node_with_its_block() {
         for node in [&node, &other] {
             node.script("/eth/v2/beacon/blocks", [Act::Say(200, String::new())]);
         }
-        let finished = SignedDuty::Block(proposal, SignatureBytes::new([5; 96]));
+        let finished = SignedDuty::Block(proposal, SignatureBytes::new([5; 96]).into());
         let query =
             BeaconRequest::Submit { duty: Duty { slot, kind: DutyKind::Proposer }, finished };
         assert_eq!(answered(ask(&nodes, PLENTY_MS, query).await), Ok(()), "{name}");
@@ -362,7 +365,7 @@ async fn refused_payload_is_sent_again() {
             [respond(200, &json!({ "data": header }))],
         );
 
-        let finished = SignedDuty::Payload(block, SignatureBytes::new([5; 96]));
+        let finished = SignedDuty::Payload(block, SignatureBytes::new([5; 96]).into());
         let query =
             BeaconRequest::Submit { duty: Duty { slot, kind: DutyKind::Payload }, finished };
         let now = spec.slot_start(slot);
@@ -572,7 +575,10 @@ async fn gloas_signatures_match_those_that_a_real_node_accepted() {
         );
     }
     let duty = Duty { slot: votes[0].data.slot, kind: DutyKind::PayloadAttestation };
-    let query = BeaconRequest::Submit { duty, finished: SignedDuty::PayloadAttestations(votes) };
+    let query = BeaconRequest::Submit {
+        duty,
+        finished: SignedDuty::PayloadAttestations(votes.into_iter().map(Into::into).collect()),
+    };
     assert_eq!(answered(ask(&nodes, PLENTY_MS, query).await), Ok(()));
     assert_eq!(node.seen(exchange["path"].as_str().unwrap())[0].body, exchange["request_body"]);
 
@@ -589,12 +595,12 @@ async fn gloas_signatures_match_those_that_a_real_node_accepted() {
     );
     let query = BeaconRequest::Block {
         slot: block.header.slot,
-        randao_reveal: signature,
+        randao_reveal: signature.into(),
         builders_until: None,
         builders: Vec::new(),
     };
     let BeaconResponse::Block { proposal, .. } = ask(&nodes, PLENTY_MS, query).await else {
         panic!()
     };
-    assert!(proposal.unwrap().published(&signature) == signed, "other bytes");
+    assert!(proposal.unwrap().published(&signature.into()) == signed, "other bytes");
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use hearth_beacon::{
-    AttestationQuery, BeaconNode, BeaconNodes, BlockHeader, BlockId, BlockReadSchedule,
-    ChainValidator, SearchDepth, StoredIndex, Timeouts, ValidatorName, izar_schedule,
+    BeaconNode, BeaconNodes, BlockHeader, BlockId, ChainValidator, StoredIndex, Timeouts,
+    ValidatorName, izar_schedule,
 };
 use hearth_types::{
     Epoch, ExecutionAddress, IzarSchedule, Root, Slot, ValidatorIndex, ValidatorPubkey, XmssPubkey,
@@ -13,10 +13,10 @@ use serde_json::{Value, json};
 
 use crate::support::{Act, FakeNode, connected, respond};
 
-const VALIDATORS: &str = "/eth/v1/beacon/states/head/validators";
+pub(crate) const VALIDATORS: &str = "/eth/v1/beacon/states/head/validators";
 const REGISTERED: u64 = 32;
 const UNREGISTERED: u64 = 35;
-const OWNER: &str = "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf";
+pub(crate) const OWNER: &str = "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf";
 
 /// The recorded exchanges, by label.
 pub(crate) struct Recording {
@@ -38,7 +38,15 @@ impl Recording {
         serde_json::from_slice(&std::fs::read(self.folder.join(name)).unwrap()).unwrap()
     }
 
-    fn act(&self, label: &str) -> Act {
+    pub(crate) fn exchange(&self, label: &str) -> &Value {
+        &self.exchanges[label]
+    }
+
+    pub(crate) fn bytes(&self, file: &str) -> Vec<u8> {
+        std::fs::read(self.folder.join(file)).unwrap()
+    }
+
+    pub(crate) fn act(&self, label: &str) -> Act {
         let exchange = &self.exchanges[label];
         respond(exchange["status"].as_u64().unwrap().try_into().unwrap(), &exchange["reply"])
     }
@@ -58,26 +66,26 @@ impl Recording {
         self.exchanges[label]["reply"]["data"][usize::try_from(index - REGISTERED).unwrap()].clone()
     }
 
-    fn after(&self, index: u64) -> Value {
+    pub(crate) fn after(&self, index: u64) -> Value {
         self.entry("validators-after", index)
     }
 
-    fn bls_key(&self, index: u64) -> ValidatorPubkey {
+    pub(crate) fn bls_key(&self, index: u64) -> ValidatorPubkey {
         let entry = self.entry("validators-before", index);
         entry["validator"]["pubkey"].as_str().unwrap().parse().unwrap()
     }
 
-    fn object(&self, file: &str) -> Value {
+    pub(crate) fn object(&self, file: &str) -> Value {
         let objects = self.file("objects.json");
         objects.as_array().unwrap().iter().find(|object| object["file"] == file).unwrap().clone()
     }
 }
 
-fn listing(entries: &[Value]) -> Act {
+pub(crate) fn listing(entries: &[Value]) -> Act {
     respond(200, &json!({ "execution_optimistic": false, "data": entries }))
 }
 
-fn stored(index: u64, address: &str) -> StoredIndex {
+pub(crate) fn stored(index: u64, address: &str) -> StoredIndex {
     StoredIndex { index: ValidatorIndex::new(index), address: Some(address.parse().unwrap()) }
 }
 
@@ -281,27 +289,4 @@ async fn header_comes_from_the_block_when_its_endpoint_fails() {
     assert_eq!(nodes.header(BlockId::Slot(slot)).await, Ok(None));
     nodes.check().await;
     assert!(nodes.status().borrow().iter().all(|status| status.usable() && !status.refusing));
-}
-
-#[tokio::test]
-async fn after_izar_neither_duties_nor_attestations_are_looked_up() {
-    let Some(recording) = Recording::find() else { return };
-    let (_node, nodes) = recording.node_at(252).await;
-    let (epoch, validators) = (Epoch::new(7), [ValidatorIndex::new(REGISTERED)]);
-    assert_eq!(nodes.attester_duties(epoch, &validators).await, Ok(vec![]));
-    assert_eq!(nodes.proposer_duties(epoch).await, Ok(vec![]));
-    assert_eq!(nodes.sync_committee(epoch, &validators).await, Ok(vec![]));
-
-    let (now, key) = (Slot::new(252), recording.bls_key(REGISTERED));
-    let query = || AttestationQuery {
-        now,
-        validators: std::sync::Arc::new([key].into()),
-        search_depth: SearchDepth::EveryBlock,
-        doppelganger_checks: [(key, Some(Epoch::new(5)))].into(),
-    };
-    let spec = nodes.spec();
-    let request = BlockReadSchedule::default().begin(spec, spec.slot_start(now), true, query);
-    let response = nodes.read_recent_attestations(request.unwrap()).await;
-    assert_eq!(response.report().failure_message(), None);
-    assert!(response.report().doppelganger_evidence.is_empty(), "silence proves nothing");
 }

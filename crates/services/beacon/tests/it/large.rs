@@ -63,7 +63,7 @@ async fn doubtful_block_in_ssz_is_read_in_json_and_never_counts_as_an_empty_slot
         ("cut", Act::Ssz("fulu", whole[..whole.len() / 2].to_vec())),
         ("zeros", Act::Ssz("fulu", vec![0; whole.len()])),
         ("a later fork", Act::Ssz("heze", whole.clone())),
-        ("an unknown fork", Act::Ssz("izar", whole.clone())),
+        ("an unknown fork", Act::Ssz("next", whole.clone())),
         ("wrong fork for its slot", Act::Ssz("electra", whole.clone())),
         ("not found", respond(404, &json!({ "message": "no SSZ" }))),
     ] {

@@ -10,6 +10,7 @@ mod followed_queue;
 mod gloas;
 mod hiccups;
 mod izar;
+mod izar_duties;
 mod large;
 mod log_scanner;
 mod misbehavior;

@@ -253,7 +253,7 @@ async fn node_with_an_unknown_fork_is_used_until_that_fork() {
         let node = FakeNode::healthy().await;
         let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
         node.change("/eth/v1/config/spec", |body| {
-            body["data"]["IZAR_FORK_EPOCH"] = json!(announced)
+            body["data"]["NEXT_FORK_EPOCH"] = json!(announced)
         });
         nodes.check().await;
         assert_eq!(spec.forks.horizon(), Epoch::FAR_FUTURE);

@@ -143,7 +143,7 @@ async fn only_linked_blocks_of_a_node_at_the_head_show_silence() {
         ("a header is missing", header_path(root(36)), error(404), None),
         ("a block is missing", block_path(36), error(404), None),
         ("a block fails", block_path(40), error(500), None),
-        ("a block only comes as Izar's SSZ", block_path(40), Act::Ssz("izar", heze_block), None),
+        ("a block only comes in unknown SSZ", block_path(40), Act::Ssz("next", heze_block), None),
         ("a fork has renamed the attestations", block_path(40), renamed, None),
         ("the node syncs", SYNCING.to_owned(), syncing(40, true), None),
     ] {

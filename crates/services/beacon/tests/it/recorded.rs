@@ -276,7 +276,8 @@ async fn rejections_of_a_real_node_are_read() {
             json_file(&folder.join("by-fork/error_attestation_bad_signature.json.http.json"));
         let attestations: Vec<SingleAttestation> =
             serde_json::from_value(exchange["request_body"].clone()).unwrap();
-        let rejected = asked.submit_attestations(fork, &attestations).await.unwrap();
+        let signed = Vec::from_iter(attestations.iter().copied().map(Into::into));
+        let rejected = asked.submit_attestations(fork, &signed).await.unwrap();
         assert_eq!((rejected[0].index, rejected.len()), (0, 1));
         assert_eq!(rejected[0].message, "ATTESTATION_ERROR_INVALID_SIGNATURE");
         let query = submission(Slot::new(2), attestations);

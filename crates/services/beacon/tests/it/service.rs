@@ -202,7 +202,7 @@ async fn block_of_another_slot_or_fork_is_not_proposed() {
         ("the fork before", Act::Ssz("electra", block(34)), false),
         ("the fork after", Act::Ssz("gloas", block(34)), false),
         ("a later fork", Act::Ssz("heze", block(34)), false),
-        ("an unknown fork", Act::Ssz("izar", block(34)), false),
+        ("an unknown fork", Act::Ssz("next", block(34)), false),
         ("no fork", Act::Say(200, "{}".into()), false),
         ("nothing", cut(0), false),
         ("cut in its offsets", cut(7), false),
@@ -212,7 +212,7 @@ async fn block_of_another_slot_or_fork_is_not_proposed() {
         ("hangs", Act::Hang, false),
     ] {
         node.script("/eth/v3/validator/blocks/34", [act]);
-        let randao_reveal = SignatureBytes::new([5; 96]);
+        let randao_reveal = SignatureBytes::new([5; 96]).into();
         let query = BeaconRequest::Block {
             slot: Slot::new(34),
             randao_reveal,
@@ -241,7 +241,7 @@ async fn builders_are_asked_only_in_addition_to_an_own_block() {
         node.script(BLOCK_5, [Act::Hang]);
         let query = BeaconRequest::Block {
             slot: Slot::new(5),
-            randao_reveal: SignatureBytes::new([5; 96]),
+            randao_reveal: SignatureBytes::new([5; 96]).into(),
             builders_until,
             builders: Vec::new(),
         };
@@ -266,7 +266,7 @@ async fn graffiti_is_only_sent_if_the_owner_has_set_one() {
         node.script(BLOCK_5, [Act::Hang]);
         let query = BeaconRequest::Block {
             slot: Slot::new(5),
-            randao_reveal: SignatureBytes::new([5; 96]),
+            randao_reveal: SignatureBytes::new([5; 96]).into(),
             builders_until: None,
             builders: Vec::new(),
         };
@@ -309,7 +309,8 @@ async fn block_is_accepted_if_a_node_imports_or_has_it() {
         let node = FakeNode::healthy().await;
         let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
         node.script("/eth/v2/beacon/blocks", [Act::Say(status, words.into())]);
-        let finished = SignedDuty::Block(Arc::new(min_block(&spec)), SignatureBytes::new([5; 96]));
+        let finished =
+            SignedDuty::Block(Arc::new(min_block(&spec)), SignatureBytes::new([5; 96]).into());
         let query = BeaconRequest::Submit {
             duty: Duty { slot: Slot::new(34), kind: DutyKind::Proposer },
             finished,
@@ -337,7 +338,7 @@ async fn node_is_asked_whether_it_has_a_block_that_it_did_not_import() {
         &format!("/eth/v1/beacon/headers/{root}"),
         [respond(404, &json!({})), respond(200, &header)],
     );
-    let finished = SignedDuty::Block(Arc::new(block), SignatureBytes::new([5; 96]));
+    let finished = SignedDuty::Block(Arc::new(block), SignatureBytes::new([5; 96]).into());
     assert_eq!(submit(&nodes, DutyKind::Proposer, Slot::new(34), finished).await, Ok(()));
 }
 
@@ -350,7 +351,7 @@ async fn block_of_a_builder_is_accepted_before_its_import() {
     let Proposal { header, fee_recipient, .. } = min_block(&spec);
     let bytes = Proposal::minimal_bytes(&spec, &header, fee_recipient, true);
     let block = Proposal::read(&spec, ForkName::Fulu, true, bytes).unwrap();
-    let finished = SignedDuty::Block(Arc::new(block), SignatureBytes::new([5; 96]));
+    let finished = SignedDuty::Block(Arc::new(block), SignatureBytes::new([5; 96]).into());
     assert_eq!(submit(&nodes, DutyKind::Proposer, Slot::new(34), finished).await, Ok(()));
 }
 
@@ -361,7 +362,8 @@ async fn request_to_a_slow_node_stays_open_while_it_is_repeated() {
     let node = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[node.url()], timeouts).await;
     node.script("/eth/v2/beacon/blocks", [Act::OnceAskedAgain(200), Act::Hang]);
-    let finished = SignedDuty::Block(Arc::new(min_block(&spec)), SignatureBytes::new([5; 96]));
+    let finished =
+        SignedDuty::Block(Arc::new(min_block(&spec)), SignatureBytes::new([5; 96]).into());
     let query = BeaconRequest::Submit {
         duty: Duty { slot: Slot::new(34), kind: DutyKind::Proposer },
         finished,
@@ -379,7 +381,7 @@ async fn all_nodes_are_asked_for_an_own_block_while_builders_are() {
     let nodes = nodes.with_proposals(Proposals { graffiti: None, builder: true });
     let query = BeaconRequest::Block {
         slot: Slot::new(5),
-        randao_reveal: SignatureBytes::new([5; 96]),
+        randao_reveal: SignatureBytes::new([5; 96]).into(),
         builders_until: Some(UnixMillis::new(1_700_000_204_002)),
         builders: Vec::new(),
     };
@@ -402,7 +404,7 @@ async fn block_is_used_if_its_node_needs_longer_than_usual() {
         "/eth/v3/validator/blocks/34",
         [Act::Late(Duration::from_millis(400), "fulu", block)],
     );
-    let randao_reveal = SignatureBytes::new([5; 96]);
+    let randao_reveal = SignatureBytes::new([5; 96]).into();
     let query = BeaconRequest::Block {
         slot: Slot::new(34),
         randao_reveal,
@@ -421,7 +423,7 @@ async fn hanging_node_does_not_keep_another_one_from_a_second_attempt() {
     let block = Act::Ssz("fulu", min_block(&spec).bytes.to_vec());
     first.script("/eth/v3/validator/blocks/34", [Act::Hang]);
     second.script("/eth/v3/validator/blocks/34", [Act::Say(503, String::new()), block]);
-    let randao_reveal = SignatureBytes::new([5; 96]);
+    let randao_reveal = SignatureBytes::new([5; 96]).into();
     let query = BeaconRequest::Block {
         slot: Slot::new(34),
         randao_reveal,
@@ -511,7 +513,7 @@ async fn submissions_have_the_form_of_the_beacon_api() {
     let signature = SignatureBytes::new([5; 96]);
     let signed = block.signed(&signature);
     node.script("/eth/v2/beacon/blocks", [Act::Say(200, String::new())]);
-    let finished = SignedDuty::Block(Arc::new(block), signature);
+    let finished = SignedDuty::Block(Arc::new(block), signature.into());
     let query = BeaconRequest::Submit { duty: Duty { slot, kind: DutyKind::Proposer }, finished };
     assert_eq!(answered(ask(&nodes, PLENTY_MS, query).await), Ok(()));
     let sent = node.seen("/eth/v2/beacon/blocks").remove(0);
@@ -721,7 +723,7 @@ async fn block_of_a_real_node_returns_unchanged_with_its_signature() {
         let taken = std::fs::read(folder.join("publish_block_v2_request.ssz")).unwrap();
         let (proposal, signature) = Proposal::read_signed(&spec, fork, false, &taken).unwrap();
         let slot = proposal.header.slot;
-        let finished = SignedDuty::Block(Arc::new(proposal), signature);
+        let finished = SignedDuty::Block(Arc::new(proposal), signature.into());
         assert_eq!(submit(&nodes, DutyKind::Proposer, slot, finished).await, Ok(()));
         let sent = node.seen("/eth/v2/beacon/blocks").remove(0);
         assert!(sent.bytes == taken, "{name}: another block");

@@ -499,7 +499,7 @@ async fn only_rejected_entries_are_submitted_again() {
 #[tokio::test]
 async fn attestations_of_unsupported_forks_are_rejected_locally() {
     let node = FakeNode::healthy().await;
-    node.change(SPEC, |body| body["data"]["IZAR_FORK_EPOCH"] = json!("9"));
+    node.change(SPEC, |body| body["data"]["NEXT_FORK_EPOCH"] = json!("9"));
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
     assert_eq!(spec.forks.horizon(), Epoch::new(9));
     for (slot, words) in [(15, "deneb"), (72, "Update Hearth before epoch 9")] {

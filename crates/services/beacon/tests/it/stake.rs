@@ -87,7 +87,7 @@ async fn queue_in_ssz_counts_only_if_it_is_whole_and_verified() {
         ("no chunks", Act::Chunked { body: Vec::new(), breaks_off: false }, None),
         ("empty, and not confirmed in JSON", Act::Ssz("fulu", Vec::new()), None),
         ("a byte is missing", Act::Ssz("fulu", queue[..383].to_vec()), None),
-        ("an unknown fork", Act::Ssz("izar", queue.clone()), None),
+        ("an unknown fork", Act::Ssz("next", queue.clone()), None),
         ("empty, and not named as SSZ", Act::Say(200, String::new()), None),
     ] {
         node.script(PENDING, [act]);

@@ -384,6 +384,6 @@ pub(crate) fn recorded(folder: &str) -> Option<PathBuf> {
 pub(crate) fn submission(slot: Slot, attestations: Vec<SingleAttestation>) -> BeaconRequest {
     BeaconRequest::Submit {
         duty: Duty::attester(slot),
-        finished: SignedDuty::Attestations(attestations),
+        finished: SignedDuty::Attestations(attestations.into_iter().map(Into::into).collect()),
     }
 }

@@ -406,12 +406,12 @@ impl ChainFacts {
     }
 
     fn outlook(&self, accounts: &Accounts, now: Slot) -> UpcomingDuties {
-        // All duties end at a fork that this version doesn't support, even in mid-term.
-        if !self.spec.has_duties_in(self.spec.epoch_of(now)) {
+        // These duties end at Izar or an unknown fork, even in mid-term.
+        if !self.spec.has_bls_duties_in(self.spec.epoch_of(now)) {
             return UpcomingDuties::default();
         }
         let start = |period: u64| {
-            let epoch = self.first_epoch(period).min(self.spec.forks.horizon());
+            let epoch = self.first_epoch(period).min(self.spec.bls_horizon());
             self.spec.slot_start(self.spec.first_slot(epoch)).get()
         };
 

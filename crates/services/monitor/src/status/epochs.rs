@@ -214,7 +214,7 @@ impl EpochCheck {
 
         let mut epoch = next;
         while epoch < current && is_over(epoch) {
-            if !spec.has_duties_in(epoch) {
+            if !spec.has_bls_duties_in(epoch) {
                 epoch = epoch.next();
                 continue;
             }

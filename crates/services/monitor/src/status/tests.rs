@@ -405,17 +405,22 @@ async fn alert_continues_after_a_restart_until_its_problem_is_over() {
 
 #[tokio::test]
 async fn alert_about_a_network_upgrade_outlives_an_outage_of_the_beacon_node() {
-    let announces = NodeStatus { unknown_from: Epoch::new(1_000), ..beacon("http://127.0.0.1:1") };
-    let mut node = TestNode::new(None, vec![announces]);
-    for epoch in [10, 12, 14] {
-        let reachable = epoch != 12;
-        node.statuses.send_modify(|all| {
-            all[0].reachable = reachable;
-            all[0].last_error = (!reachable).then(|| "connection refused".into());
-        });
-        node.simulate(epoch * SLOTS..(epoch + 2) * SLOTS, true);
+    let (plain, fork) = (beacon("http://127.0.0.1:1"), Epoch::new(1_000));
+    let izar = Some(hearth_types::IzarSchedule::new(fork, false));
+    for announces in
+        [NodeStatus { unknown_from: fork, ..plain.clone() }, NodeStatus { izar, ..plain }]
+    {
+        let mut node = TestNode::new(None, vec![announces]);
+        for epoch in [10, 12, 14] {
+            let reachable = epoch != 12;
+            node.statuses.send_modify(|all| {
+                all[0].reachable = reachable;
+                all[0].last_error = (!reachable).then(|| "connection refused".into());
+            });
+            node.simulate(epoch * SLOTS..(epoch + 2) * SLOTS, true);
+        }
+        assert_eq!(node.raised_kinds(), ["new_rules", "no_beacon_node"]);
     }
-    assert_eq!(node.raised_kinds(), ["new_rules", "no_beacon_node"]);
 }
 
 #[tokio::test]

@@ -445,7 +445,7 @@ impl AlertEngine {
             super::izar::has_izar_started(now_ms, view),
         ));
         if let Some(network) = &view.network {
-            findings.push(new_rules_finding(now_ms, view, network, &self.izar));
+            findings.push(new_rules_finding(now_ms, view, network));
         }
         findings.extend(registrations::findings(now_ms, &self.izar));
 

@@ -2,13 +2,11 @@
 //! operators, aren't ready for. Each alert starts as soon as the upgrade is scheduled.
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_api::izar::IzarChoice;
 use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorStatus};
 use hearth_types::{DAY_MS, ForkName, IZAR, MINUTE_MS, fork_title, operators_needed};
 
 use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 use crate::fork_support::supports_fork;
-use crate::izar_plans::IzarPlans;
 
 /// An alert becomes critical this many days before the upgrade.
 pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
@@ -18,16 +16,13 @@ const MAX_UPDATE_CHECK_AGE_MS: u64 = 2 * DAY_MS;
 /// the alert outlasts a claim that is only made just before a proposal.
 pub(super) const CLIENT_DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 5 * MINUTE_MS };
 
-/// The finding for the first network upgrade that this version doesn't support.
-pub(super) fn new_rules_finding(
-    now_ms: u64,
-    view: &NodeView,
-    network: &NetworkView,
-    plans: &IzarPlans,
-) -> Finding {
+/// The finding for the first network upgrade that this version doesn't support, or else for Izar.
+pub(super) fn new_rules_finding(now_ms: u64, view: &NodeView, network: &NetworkView) -> Finding {
+    // Each validator that needs something for Izar has its own alert, so that one is only a notice.
+    let is_notice = network.unknown_from_ms.is_none() && network.izar_from_ms.is_some();
     let updates = &view.node.updates;
-    let release = updates.release.as_ref().filter(|release| release.has_next_fork);
-    let start_ms = network.unknown_from_ms;
+    let release = updates.release.as_ref().filter(|release| release.has_next_fork && !is_notice);
+    let start_ms = network.unknown_from_ms.or(network.izar_from_ms);
     let from_ms = start_ms.unwrap_or(u64::MAX);
     let days = from_ms.saturating_sub(now_ms) / DAY_MS;
 
@@ -37,12 +32,8 @@ pub(super) fn new_rules_finding(
         .checked_ms
         .is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < MAX_UPDATE_CHECK_AGE_MS);
 
-    // Each validator that needs something for Izar has its own alert. So this one is only a notice,
-    // unless an update would help a cluster to keep a validator.
-    let upgrade = view.fork_name(from_ms);
-    let needs_update =
-        release.is_some() && plans.validators().any(|plan| plan.choice == Some(IzarChoice::Keep));
-    let is_notice = upgrade.as_deref() == Some(IZAR) && !needs_update;
+    let upgrade = if is_notice { Some(IZAR.to_owned()) } else { view.fork_name(from_ms) };
+
     Finding {
         cause: Cause::NewRules,
         cluster: None,

@@ -39,7 +39,7 @@ pub(super) fn activation<'a>(
     let (unpaid_validators, due_text) = match cluster.deposit.step {
         DepositStep::Elsewhere { .. } => return (Activation::Elsewhere, text!("task.elsewhere")),
         DepositStep::Vanished => return (Activation::NotFound, text!("task.vanished")),
-        DepositStep::First { .. } if is_after_unknown_fork(view) => {
+        DepositStep::First { .. } if has_bls_ended(view) => {
             return (Activation::NotFound, text!("task.notFoundAfterFork"));
         }
         DepositStep::Unknown => return (Activation::Unknown, text!("task.depositUnknown")),
@@ -93,12 +93,12 @@ pub(super) fn activation<'a>(
     }
 }
 
-/// Whether the chain has passed a fork that this version doesn't support. After such a fork, a
+/// Whether the chain has passed Izar, or a fork that this version doesn't support. After either, a
 /// validator that can't be found may still have been deposited, and a node that was restored from a
 /// backup has no record of its own to check.
-pub fn is_after_unknown_fork(view: &NodeView) -> bool {
-    let from_ms = view.network.as_ref().and_then(|network| network.unknown_from_ms);
-    from_ms.is_some_and(|from_ms| from_ms <= view.at_ms)
+pub fn has_bls_ended(view: &NodeView) -> bool {
+    let Some(network) = &view.network else { return false };
+    [network.izar_from_ms, network.unknown_from_ms].into_iter().flatten().any(|ms| ms <= view.at_ms)
 }
 
 /// Counts the deposits for this cluster that this node has sent and that are still pending.

@@ -24,7 +24,7 @@ use hearth_api::view::{
 use hearth_text::{capitalized, listed, text};
 use hearth_types::MINUTE_MS;
 
-use super::activation::{Activation, activation, is_after_unknown_fork};
+use super::activation::{Activation, activation, has_bls_ended};
 use super::shared_stake::MemberTurn;
 use super::steps::{current_step, is_on_the_way};
 use super::{DoubtfulSettings, GuideInputs, format_duration};
@@ -91,7 +91,7 @@ pub(super) fn tasks(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) ->
     tasks.extend(unfinished_step_tasks(view, setup, inputs));
 
     // After an unsupported fork, a stopped cluster is only the symptom. The alerts have the remedy.
-    let has_forked = is_after_unknown_fork(view);
+    let has_forked = has_bls_ended(view);
     tasks.sort_by_key(|task| (task.rank, has_forked && task.subject == Subject::Stopped));
     tasks
 }
@@ -159,10 +159,9 @@ fn is_stopped(cluster: &ClusterView) -> bool {
         || (cluster.refuses.is_some() && state == HealthState::NeedsYou)
 }
 
-/// Whether a fork that this version doesn't support has ended the cluster's duties. No operator is
-/// to blame then.
+/// Whether Izar or an unknown fork has ended the cluster's duties. No operator is to blame then.
 fn is_stopped_by_fork(view: &NodeView, cluster: &ClusterView) -> bool {
-    cluster.refuses.is_some() && is_after_unknown_fork(view)
+    cluster.refuses.is_some() && has_bls_ended(view)
 }
 
 fn absent_peers(cluster: &ClusterView) -> impl Iterator<Item = &OperatorStatus> {

@@ -103,7 +103,7 @@ fn unscheduled(view: &NodeView, plans: &IzarPlans) -> Vec<Upgrade> {
 
 impl Upgrade {
     fn is_izar(&self) -> bool {
-        self.name.as_deref() == Some(IZAR)
+        self.fork() == Some(ForkName::Izar)
     }
 
     /// `None` if this version doesn't support the upgrade.

@@ -67,7 +67,7 @@ impl Staker {
     fn with_izar(choice: Option<IzarChoice>, stage: KeyStage) -> Self {
         let mut staker = Self { choice, ..Self::new() };
         staker.schedule("Izar", IZAR_MS);
-        staker.owner.view.network.as_mut().unwrap().unknown_from_ms = Some(IZAR_MS);
+        staker.owner.view.network.as_mut().unwrap().izar_from_ms = Some(IZAR_MS);
         staker.owner.view.node.stake.keys.deadline_ms = Some(DEADLINE_MS);
         staker.status().stage = stage;
         staker.status().origin = (stage > KeyStage::None).then_some(KeyOrigin::Own);

@@ -128,6 +128,7 @@ impl Owner {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         };
         let mut view = NodeView {
             network: Some(network),

@@ -61,8 +61,7 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
 #[test]
 fn izar_is_named_and_nobody_is_told_to_exit_for_it() {
     let mut owner = Owner::with_validators(1);
-    owner.view.network.as_mut().unwrap().unknown_from_ms = Some(FORK_MS);
-    owner.view.beacons[0].fork_names.insert(FORK_MS, "Izar".into());
+    owner.view.network.as_mut().unwrap().izar_from_ms = Some(FORK_MS);
 
     let alert = alert(owner, "new_rules").unwrap();
     assert_eq!(alert.title, "The Izar upgrade is in 90 days");

@@ -139,7 +139,7 @@ impl CommitteeWork {
         step: StepContext<'_>,
         out: &mut Vec<Output>,
     ) {
-        if !step.spec.has_duties_in(step.spec.epoch_of(step.slot)) {
+        if !step.spec.has_bls_duties_in(step.spec.epoch_of(step.slot)) {
             return;
         }
 

@@ -37,6 +37,7 @@ impl DutyRunner {
             spec.is_gloas(self.id.slot) && self.cutoff_recipient(context).is_none();
         let asks_builders = config.builders && now < deadline && !would_refuse_bids;
         let builders_until = if asks_builders { Some(deadline) } else { None };
+        let randao_reveal = randao_reveal.into();
         Some(BeaconRequest::Block { slot: self.id.slot, randao_reveal, builders_until, builders })
     }
 
@@ -63,7 +64,7 @@ impl DutyRunner {
         let slot = self.id.slot;
         let query = BeaconRequest::Block {
             slot,
-            randao_reveal,
+            randao_reveal: randao_reveal.into(),
             builders_until: None,
             builders: Vec::new(),
         };

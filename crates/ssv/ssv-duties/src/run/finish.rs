@@ -104,12 +104,16 @@ impl DutyRunner {
                 DutyMessage::Block(agreed) => {
                     // Prefer our own copy of the block, which includes the payload.
                     let block = Arc::clone(self.own_block().unwrap_or(agreed));
-                    self.submit(*duty, SignedDuty::Block(Arc::clone(&block), *signature), context);
+                    self.submit(
+                        *duty,
+                        SignedDuty::Block(Arc::clone(&block), (*signature).into()),
+                        context,
+                    );
                     self.check_signed_block(&block, context);
                 }
                 DutyMessage::Payload { .. } => {
                     if let Some(own) = self.own_block() {
-                        let payload = SignedDuty::Payload(Arc::clone(own), *signature);
+                        let payload = SignedDuty::Payload(Arc::clone(own), (*signature).into());
                         self.publish_payload(payload, context);
                     }
                 }

@@ -88,7 +88,7 @@ impl DutyRunner {
     /// right address.
     pub(crate) fn repeat_preferences(&self, context: &mut Context<'_>) {
         if let Some(signed) = self.preferences.current_complete() {
-            let query = BeaconRequest::Announce(Announcement::Preferences(signed.clone()));
+            let query = BeaconRequest::Announce(Announcement::Preferences(signed.clone().into()));
             let until = context.spec.slot_start(self.id.slot);
             context
                 .out
@@ -256,6 +256,6 @@ impl DutyRunner {
         let Some(signed) = self.preferences.complete.clone() else { return };
         self.preferences.submission = Submission::Pending;
         let duty = Duty { slot: self.id.slot, kind: DutyKind::ProposerPreferences };
-        self.submit(duty, SignedDuty::Preferences(signed), context);
+        self.submit(duty, SignedDuty::Preferences(signed.into()), context);
     }
 }

@@ -52,7 +52,6 @@ pub(crate) struct Operator {
 }
 
 /// Event for an operator.
-#[expect(clippy::large_enum_variant, reason = "nearly all are inputs")]
 pub(crate) enum News {
     Input(Input),
     Roster(Roster),

@@ -102,7 +102,7 @@ fn answer(
         BeaconRequest::Submit { duty, finished } => {
             match &finished {
                 SignedDuty::Attestations(all) => {
-                    submitted.extend(all.iter().map(|one| one.signature))
+                    submitted.extend(all.iter().map(|one| one.signature.bls().unwrap()))
                 }
                 SignedDuty::SyncMessages(all) => {
                     submitted.extend(all.iter().map(|one| one.signature))
@@ -114,7 +114,7 @@ fn answer(
                     submitted.extend(all.iter().map(|one| one.signature))
                 }
                 SignedDuty::Exits(all) => submitted.extend(all.iter().map(|one| one.signature)),
-                SignedDuty::Block(_, signature) => submitted.extend([*signature]),
+                SignedDuty::Block(_, signature) => submitted.extend(signature.bls()),
                 other => panic!("{other:?} before Gloas"),
             }
             BeaconResponse::Submitted { duty, validators: finished.count(), outcome: Ok(()) }

@@ -164,13 +164,13 @@ fn own_blocks_and_their_signed_envelopes_have_the_expected_bytes() {
 
         let proposal = Proposal::read(&spec, ForkName::Gloas, false, contents.into()).unwrap();
         let signature: SignatureBytes = read(&envelope["signature"]);
-        let signed = proposal.signed_payload(&signature).unwrap();
+        let signed = proposal.signed_payload(&signature.into()).unwrap();
         assert_eq!(
             Sha256::digest(&signed.bytes)[..],
             bytes(&case["signed_envelope_contents_sha256"])
         );
         let again = SignedExecutionPayloadEnvelope::read(&spec, &signed.bytes, signed.with_blobs);
-        assert_eq!(again, Ok((read(&all["slot"]), read(&envelope["root"]), signature)));
+        assert_eq!(again, Ok((read(&all["slot"]), read(&envelope["root"]), signature.into())));
     }
 }
 
@@ -192,8 +192,8 @@ fn short_form_has_the_same_roots_and_fee_recipient_but_cannot_be_published() {
     assert_eq!(received, Ok((short.clone(), signature)));
     assert_eq!(short.payload.unwrap().root.as_bytes()[..], gloas_vector("envelope_root"));
     assert_eq!((short.header, short.fee_recipient), (whole.header, whole.fee_recipient));
-    assert_eq!(short.published(&signature), whole.published(&signature));
-    assert_eq!(short.signed_payload(&signature), None);
+    assert_eq!(short.published(&signature.into()), whole.published(&signature.into()));
+    assert_eq!(short.signed_payload(&signature.into()), None);
 }
 
 #[test]

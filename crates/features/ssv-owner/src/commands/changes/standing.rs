@@ -3,11 +3,11 @@
 use std::fmt::Display;
 
 use hearth_beacon::{
-    BeaconError, BeaconNode, ChainValidator, Config, ValidatorName, unsupported_forks,
+    BeaconError, BeaconNode, ChainValidator, Config, ValidatorName, izar_schedule,
 };
 use hearth_home::clock;
 use hearth_text::text;
-use hearth_types::{ChainSpec, Epoch, IZAR, SsvNetwork, ValidatorPubkey};
+use hearth_types::{ChainSpec, Epoch, SsvNetwork, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::commands::duties::{DutiesError, connect};
@@ -168,6 +168,5 @@ async fn ask_node(
 
 /// Whether a beacon node with this config has reached Izar in `epoch`.
 pub(super) fn has_reached_izar(config: &Config, epoch: Epoch) -> bool {
-    let forks = unsupported_forks(config).unwrap_or_default();
-    forks.iter().any(|fork| fork.name.as_deref() == Some(IZAR) && fork.epoch <= epoch)
+    matches!(izar_schedule(config), Ok(Some(izar)) if izar.has_begun(epoch))
 }

@@ -90,8 +90,11 @@ fn fork_that_only_other_operators_report_blocks_once_one_of_them_must_be_honest(
 
 #[test]
 fn nobody_is_asked_to_update_for_izar() {
-    let times = ForkTimes { izar_ms: BEFORE_ACTIVATION, unknown_ms: vec![200, 200], ..no_forks() };
-    assert_outcome("HHH", &ForkTimes { gloas_ms: ACTIVE, ..times }, "pay");
+    let times = ForkTimes { izar_ms: BEFORE_ACTIVATION, gloas_ms: ACTIVE, ..no_forks() };
+    assert_outcome("GGG", &times, "pay");
+    // The others report Izar's date, and a later fork changes nothing for an exited validator.
+    assert_outcome("RRR", &times, "pay");
+    assert_outcome("HHH", &ForkTimes { unknown_ms: vec![200], ..times }, "pay");
 }
 
 // Shows: deposit-before-izar

@@ -78,10 +78,9 @@ async fn members_are_warned_of_a_refund_until_izar_has_a_date_and_then_cannot_de
     let warnings = explain(&all.nodes[0], &Pay, &[]).await.unwrap();
     assert!(warnings.contains("A refund is likely"), "{warnings}");
 
-    let known = all.chain.lock().spec().forks.forks().to_vec();
     let spec = all.chain.lock().spec().clone();
     let izar = spec.epoch_of(spec.slot_at(clock::now()).unwrap()).saturating_add(8);
-    all.chain.lock().plan(ForkSchedule::new(known, izar).unwrap());
+    all.chain.schedule_izar(izar);
     let beacons = connect(&[all.server.url()]).await;
     restart_with(&mut all, Some(&beacons));
 

@@ -156,7 +156,7 @@ fn describe_lock_state(seat: &OperatorStatus, cluster: &ClusterView) -> String {
 
 /// Describes how far the deposit has come on chain, without a final period.
 pub(super) fn step(
-    DepositContext { cluster, reply, lacks_finality, is_after_unknown_fork, .. }: &DepositContext,
+    DepositContext { cluster, reply, lacks_finality, has_bls_ended, .. }: &DepositContext,
 ) -> String {
     let money = |amount: &Gwei| Coin::for_network(&reply.network).exact(amount.get());
     match &cluster.deposit.step {
@@ -182,7 +182,7 @@ pub(super) fn step(
         DepositStep::Unknown => {
             "The chain's state is unknown. Your node needs a beacon node".into()
         }
-        DepositStep::First { .. } if *is_after_unknown_fork => {
+        DepositStep::First { .. } if *has_bls_ended => {
             without_period(&text!("task.notFoundAfterFork"))
         }
         DepositStep::First { amount, whole: true, .. } => format!(
@@ -439,7 +439,7 @@ mod tests {
             reply,
             backup_tested: true,
             lacks_finality: false,
-            is_after_unknown_fork: false,
+            has_bls_ended: false,
         }
     }
 

@@ -55,7 +55,7 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
         api.key.sign(&proposal.header.signing_root(&api.handle.0.spec).unwrap()).to_bytes();
     let in_json = json!({ "message": { "slot": SLOT }, "signature": signature }).to_string();
     for (headers, signed) in [
-        (ssz_headers(), proposal.published(&signature)),
+        (ssz_headers(), proposal.published(&signature.into())),
         (headers(&[(VERSION, "gloas")]), in_json.into_bytes()),
     ] {
         let taken =
@@ -68,10 +68,14 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
     let in_json = json!({ "message": { "payload": { "slot_number": SLOT } }, "signature": right })
         .to_string();
     for (headers, signed, expected) in [
-        (with_blobs.clone(), proposal.signed_payload(&signature).unwrap().bytes, (400, vec![])),
+        (
+            with_blobs.clone(),
+            proposal.signed_payload(&signature.into()).unwrap().bytes,
+            (400, vec![]),
+        ),
         (
             with_blobs,
-            proposal.signed_payload(&right).unwrap().bytes,
+            proposal.signed_payload(&right.into()).unwrap().bytes,
             (200, vec![DutyKind::Payload]),
         ),
         (HeaderMap::new(), in_json.into_bytes(), (200, vec![DutyKind::Payload])),

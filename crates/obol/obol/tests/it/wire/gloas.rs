@@ -112,15 +112,15 @@ fn block_is_read_and_signed_in_the_form_in_which_it_was_proposed() {
         let short = whole.shortened(&spec.preset).unwrap();
         for (name, block, flag, signed) in [
             ("short", short.clone(), 2, short.signed(&SIGNATURE)),
-            ("bid among Hearth nodes", bid.clone(), 1, bid.published(&SIGNATURE)),
-            ("own for Charon", whole.detach(), 0, whole.published(&SIGNATURE)),
+            ("bid among Hearth nodes", bid.clone(), 1, bid.published(&SIGNATURE.into())),
+            ("own for Charon", whole.detach(), 0, whole.published(&SIGNATURE.into())),
             (
                 "without payload for Charon",
                 whole.with_digests(None),
                 0,
-                whole.published(&SIGNATURE),
+                whole.published(&SIGNATURE.into()),
             ),
-            ("bid for Charon", bid.detach(), 0, bid.published(&SIGNATURE)),
+            ("bid for Charon", bid.detach(), 0, bid.published(&SIGNATURE.into())),
         ] {
             let agreed = block_value(&block);
             let value = value::encode(&spec, &agreed);

@@ -55,6 +55,7 @@ fn block(slot: u64, withdrawals: Option<&[(ValidatorIndex, u64)]>) -> Block {
         payload: withdrawals
             .map(|all| BlockPayload::Included(all.iter().map(withdrawal).collect())),
         sync_bits: None,
+        leaf: None,
     }
 }
 

@@ -61,6 +61,7 @@ impl TestChain {
                 parent_root,
                 attestations: Vec::new(),
                 sync_bits: None,
+                leaf: None,
                 payload: Some(BlockPayload::Bid(bid)),
             };
             blocks.insert(slot, block);

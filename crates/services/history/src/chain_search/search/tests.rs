@@ -79,6 +79,7 @@ fn block(slot: u64, votes: &[(u64, &[u64])]) -> Block {
         parent_root: Root::new([0; 32]),
         attestations: votes.iter().map(attestation).collect(),
         sync_bits: None,
+        leaf: None,
         payload: None,
     }
 }

@@ -37,7 +37,7 @@ impl ClusterState {
         if stage != ClusterStage::Active {
             return None;
         }
-        if spec.is_some_and(|spec| !spec.has_duties_in(super::wait::epoch_at(spec, now))) {
+        if spec.is_some_and(|spec| !spec.has_bls_duties_in(super::wait::epoch_at(spec, now))) {
             return Some(text!("refuses.unknownFork"));
         }
         if let Some((obstacle, error)) = self.obstacles.first_key_value() {

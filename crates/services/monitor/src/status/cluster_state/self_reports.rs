@@ -56,7 +56,7 @@ impl ClusterState {
     /// The report while slashing protection, a fault or an unsupported fork keeps this node from
     /// signing.
     pub(super) fn refusal_report(&self, spec: Option<&ChainSpec>, now: UnixMillis) -> SelfReport {
-        let has_forked = spec.is_some_and(|spec| !spec.has_duties_in(epoch_at(spec, now)));
+        let has_forked = spec.is_some_and(|spec| !spec.has_bls_duties_in(epoch_at(spec, now)));
         let has_fault = has_forked || self.duplicate.is_some() || !self.obstacles.is_empty();
         let readiness = if has_fault { None } else { self.readiness };
         match readiness.map(|(readiness, _)| readiness) {

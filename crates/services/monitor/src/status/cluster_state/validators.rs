@@ -78,9 +78,9 @@ pub(super) fn stage(
 }
 
 /// Returns the first epoch without duties for a validator that exits in `exit`. It may have to serve
-/// in a sync committee after that, unless the chain has reached an unknown fork by `now`.
+/// in a sync committee after that, unless Izar or an unknown fork has begun by `now`.
 fn duties_end(spec: &ChainSpec, exit: Epoch, now: Epoch) -> Epoch {
-    if spec.has_duties_in(now) { spec.serves_until(exit) } else { exit }
+    if spec.has_bls_duties_in(now) { spec.serves_until(exit) } else { exit }
 }
 
 /// Summarizes the validators that are exiting on chain but still have duties, or returns `None` if
@@ -142,15 +142,15 @@ pub(super) fn needed_until(
 }
 
 /// Adds the state of the validators on the chain. A validator without a record has no deposit,
-/// unless an unknown fork has begun: after Izar, its key may no longer find it.
+/// unless Izar or an unknown fork has begun, after which its key may no longer find it.
 pub(super) fn update_validators(
     facts: &mut ClusterReply,
     records: &[ValidatorRecord],
     spec: Option<&ChainSpec>,
     now: UnixMillis,
 ) {
-    let is_after_unknown_fork =
-        spec.is_some_and(|spec| !spec.has_duties_in(super::wait::epoch_at(spec, now)));
+    let has_bls_ended =
+        spec.is_some_and(|spec| !spec.has_bls_duties_in(super::wait::epoch_at(spec, now)));
     let start = |epoch| spec.map(|spec| spec.slot_start(spec.first_slot(epoch)).get());
     let records: BTreeMap<_, _> = records.iter().map(|record| (record.pubkey, record)).collect();
     for validator in &mut facts.validators {
@@ -173,7 +173,7 @@ pub(super) fn update_validators(
                     _ => ValidatorStage::Inactive,
                 };
             }
-            None if is_after_unknown_fork => validator.stage = ValidatorStage::Unknown,
+            None if has_bls_ended => validator.stage = ValidatorStage::Unknown,
             None => validator.stage = ValidatorStage::NotDeposited,
         }
     }
@@ -235,7 +235,13 @@ mod tests {
     fn after_izar_an_exit_ends_all_duties_and_a_missing_validator_is_unknown() {
         let izar = Epoch::new(6);
         let mut spec = spec();
-        spec.forks = ForkSchedule::new(spec.forks.forks().to_vec(), izar).unwrap();
+        let first = spec.forks.forks()[0];
+        let fork = hearth_types::ScheduledFork {
+            name: hearth_types::ForkName::Izar,
+            epoch: izar,
+            ..first
+        };
+        spec.forks = ForkSchedule::new(vec![first, fork], Epoch::FAR_FUTURE).unwrap();
         let start = |epoch| spec.slot_start(spec.first_slot(epoch));
         let exited = [record(false, None, Some(6))];
         assert_eq!(stage(1, &exited, &spec, izar), ClusterStage::Exited);

@@ -169,7 +169,7 @@ impl ClusterState {
         }
 
         let epoch = epoch_at(spec, now);
-        if cluster.stage != ClusterStage::Active || !spec.has_duties_in(epoch) {
+        if cluster.stage != ClusterStage::Active || !spec.has_bls_duties_in(epoch) {
             return None;
         }
         let (readiness, _) = self.readiness?;

@@ -126,6 +126,7 @@ fn node_without_reports_is_warned_of_the_fork_that_hearth_knows() {
             coin: Default::default(),
             unknown_from_ms: None,
             gloas_from_ms: None,
+            izar_from_ms: None,
         });
         assert_eq!(
             severities(now_ms, &NodeView { network, ..view(&[own], &[None; 3]) }),
@@ -146,6 +147,7 @@ fn mainnet_has_a_date_for_gloas_but_a_simulated_mainnet_has_none() {
         coin: Default::default(),
         unknown_from_ms: None,
         gloas_from_ms: None,
+        izar_from_ms: None,
     };
 
     // `amsterdamTime` in Geth 1.17.12.

@@ -100,7 +100,7 @@ pub(super) fn builder_request_root(one: &SignedBuilderRequestAuth) -> Root {
 
 pub(super) fn submission_roots(spec: &ChainSpec, finished: &SignedDuty) -> Vec<Root> {
     match finished {
-        SignedDuty::Block(block, signature) => vec![block_root(block, *signature)],
+        SignedDuty::Block(block, signature) => vec![block_root(block, signature.bls().unwrap())],
         SignedDuty::SyncMessages(all) => all.iter().map(|one| root(&SYNC_VOTE, one)).collect(),
         SignedDuty::Exits(all) => {
             all.iter().map(|one| signed(root(&EXIT, &one.message), one.signature)).collect()
@@ -113,10 +113,10 @@ pub(super) fn submission_roots(spec: &ChainSpec, finished: &SignedDuty) -> Vec<R
             .map(|one| signed(one.message.root(&spec.preset).unwrap(), one.signature))
             .collect(),
         SignedDuty::PayloadAttestations(all) => {
-            all.iter().map(|one| root(&PAYLOAD_VOTE, one)).collect()
+            all.iter().map(|one| root(&PAYLOAD_VOTE, &one.bls().unwrap())).collect()
         }
         SignedDuty::Preferences(one) => {
-            vec![signed(root(&PREFERENCES, &one.message), one.signature)]
+            vec![signed(root(&PREFERENCES, &one.message), one.signature.bls().unwrap())]
         }
         other => panic!("no case that applies submits {other:?}"),
     }
