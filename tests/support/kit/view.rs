@@ -55,6 +55,7 @@ pub fn cluster_view() -> ClusterView {
         for_customers: false,
         asks_disclosure: false,
         shared: None,
+        splits: None,
         budget: None,
         deposit: Default::default(),
         next_duty: None,

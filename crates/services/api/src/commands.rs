@@ -110,6 +110,10 @@ pub use crate::stake::{
 pub use crate::trends::{TrendsReply, TrendsRequest};
 pub use crate::updates::{UpdateRequest, UpdatesView};
 pub use crate::view::NodeView;
+pub use crate::xmss_splits::{
+    ChangeSplitsRequest, PlanSplitsRequest, SplitPlan, SplitsView, UploadSplitReply,
+    UploadSplitRequest,
+};
 
 /// Marks a command that any client may call.
 const READS: bool = false;
@@ -298,6 +302,12 @@ commands! {
         ACTS allow_contact: AllowContact(AllowContactRequest) -> AllowContactReply;
         /// Shows, proposes, confirms or ends live drills.
         ACTS drill: Drill(DrillRequest) -> DrillReply;
+        /// What the dealer needs to split validators' keys for Izar, and what that will cost.
+        ACTS plan_splits: PlanSplits(PlanSplitsRequest) -> SplitPlan;
+        /// Starts, offers, accepts or declines a handover of such keys.
+        ACTS change_splits: ChangeSplits(ChangeSplitsRequest) -> SplitsView;
+        /// Takes a piece of a split's table or VRF cache.
+        ACTS upload_split: UploadSplit(UploadSplitRequest) -> UploadSplitReply;
     }
 
     /// Settings, and choices made during setup.

@@ -1,7 +1,7 @@
 //! Registering a validator's new key for Izar (EIP-8483, a draft): what the owner hands to the
 //! node, and how far each validator's registration has come.
 
-use hearth_types::{Root, ValidatorPubkey};
+use hearth_types::{Root, ValidatorIndex, ValidatorPubkey, VrfRoot, XmssPubkey};
 use hearth_xmss::KeystoreInfo;
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +51,19 @@ pub struct KeyStatus {
     /// The ID of a transaction that was handed out and can still get into a block, where it would
     /// replace this registration. It can be canceled.
     pub outstanding: Option<u32>,
+    /// Only at [`KeyStage::Finalized`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, type = "unknown"))]
+    pub registered: Option<RegisteredKey>,
+}
+
+/// The key that a validator has from Izar on.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct RegisteredKey {
+    pub index: ValidatorIndex,
+    pub key: XmssPubkey,
+    /// Some beacon nodes leave it out after Izar.
+    pub vrf_root: Option<VrfRoot>,
 }
 
 /// How far a registration has come, in order.

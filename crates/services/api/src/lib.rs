@@ -54,6 +54,7 @@
 //! forks.rs              fork dates that are known without a beacon node
 //! readiness.rs          whether the operators and validators are ready for upcoming upgrades
 //! izar.rs               the owner's decision about Izar, and who could use a new key
+//! xmss_splits.rs        handing such a key to a cluster
 //! updates.rs            Hearth updates, and the other operators' versions
 //! restart.rs            a time to restart without missing a duty
 //! absence.rs            planned downtime, one operator at a time
@@ -163,6 +164,7 @@ mod typescript;
 pub mod updates;
 pub mod view;
 pub mod wallet;
+pub mod xmss_splits;
 
 pub use hearth_model::{
     beacons, charter, check, cluster, deposit, disclosure, display, error, exit, keys, lido,

@@ -303,6 +303,10 @@ pub struct ClusterView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub shared: Option<Box<SharedStakeView>>,
+    /// The validators' keys for Izar, if the cluster has any or is about to get them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub splits: Option<Box<crate::xmss_splits::SplitsView>>,
     /// Next duty; `None` if none is known.
     pub next_duty: Option<NextDuty>,
     /// Next block and sync committee.
@@ -420,6 +424,7 @@ pub(crate) fn cluster_view() -> ClusterView {
         for_customers: false,
         asks_disclosure: false,
         shared: None,
+        splits: None,
         gloas: GloasView::default(),
         budget: None,
         deposit: Default::default(),

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use hearth_api::key_registration::{KeyOrigin, KeyRegistrations, KeyStage, KeyStatus};
+use hearth_api::key_registration::{
+    KeyOrigin, KeyRegistrations, KeyStage, KeyStatus, RegisteredKey,
+};
 use hearth_api::stake::{FollowedRequest, StakeAnnouncement};
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_types::{ValidatorIndex, ValidatorPubkey, VrfRoot, XmssPubkey};
@@ -13,6 +15,8 @@ use super::evidence::{Evidence, KeyChange, Newest};
 use super::records::{Claim, KeyRecords, announcement};
 use super::tracked::Fate;
 use crate::state::ChainState;
+
+const UNKNOWN_ROOT: VrfRoot = VrfRoot::new([0; 40]);
 
 #[derive(Default)]
 pub(crate) struct KeyMemory {
@@ -32,6 +36,17 @@ struct Watched {
     index: ValidatorIndex,
     has_address: bool,
     newest: Newest,
+}
+
+impl Watched {
+    fn registered(&self) -> Option<RegisteredKey> {
+        if self.newest.stage != KeyStage::Finalized {
+            return None;
+        }
+        let KeyRecord { key, vrf_root } = self.newest.record()?;
+        let vrf_root = if vrf_root == UNKNOWN_ROOT { None } else { Some(vrf_root) };
+        Some(RegisteredKey { index: self.index, key, vrf_root })
+    }
 }
 
 impl KeyMemory {
@@ -81,7 +96,7 @@ impl KeyMemory {
                 let claimed = records.claims.get(&validator.pubkey).map(|claim| claim.record);
                 records.shown_for(validator.pubkey).chain(claimed)
             });
-            known.find(|it| it.key == izar.key).map_or(VrfRoot::new([0; 40]), |it| it.vrf_root)
+            known.find(|it| it.key == izar.key).map_or(UNKNOWN_ROOT, |it| it.vrf_root)
         });
         let record = Some(KeyRecord { key: izar.key, vrf_root });
         Newest {
@@ -92,11 +107,7 @@ impl KeyMemory {
 
     /// The key that a validator will have after Izar, once its registration is finalized.
     pub(crate) fn finalized_key(&self, validator: ValidatorPubkey) -> Option<XmssPubkey> {
-        let newest = self.newest(validator);
-        if newest.stage != KeyStage::Finalized {
-            return None;
-        }
-        Some(newest.record()?.key)
+        Some(self.validators.get(&validator)?.registered()?.key)
     }
 
     pub(crate) fn forget_validators(&mut self) {
@@ -173,6 +184,7 @@ impl KeyMemory {
                 .records
                 .as_ref()
                 .and_then(|records| Some(records.outstanding(validator)?.id)),
+            registered: watched.registered(),
         };
         let validators = self.validators.iter().map(status).collect();
         KeyRegistrations { deadline_ms: self.deadline_ms, validators }

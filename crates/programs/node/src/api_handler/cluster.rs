@@ -19,6 +19,10 @@ use hearth_api::commands::{
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::lido::Lido;
+use hearth_api::xmss_splits::{
+    ChangeSplitsRequest, PlanSplitsRequest, SplitPlan, SplitsView, UploadSplitReply,
+    UploadSplitRequest,
+};
 use hearth_obol_node::{Contacts, typed_fee_recipient};
 use hearth_stake::StakeService;
 use hearth_status::Publisher;
@@ -154,5 +158,20 @@ impl ClusterCommands for ClusterHandler {
             .absence
             .drill(request.choice)
             .await
+    }
+
+    async fn plan_splits(&self, _request: PlanSplitsRequest) -> Result<SplitPlan, UiError> {
+        Err(Feature::KeyShares.refusal(None))
+    }
+
+    async fn change_splits(&self, _request: ChangeSplitsRequest) -> Result<SplitsView, UiError> {
+        Err(Feature::KeyShares.refusal(None))
+    }
+
+    async fn upload_split(
+        &self,
+        _request: UploadSplitRequest,
+    ) -> Result<UploadSplitReply, UiError> {
+        Err(Feature::KeyShares.refusal(None))
     }
 }

@@ -513,6 +513,7 @@ impl ClusterState {
             ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,
             ViewPart::Deposit(deposit) => cluster.deposit = deposit,
             ViewPart::SharedStake(shared) => cluster.shared = Some(shared),
+            ViewPart::Splits(splits) => cluster.splits = splits,
             ViewPart::About(reported) => self.dependencies.reported = reported,
             ViewPart::States(mut states) => {
                 for seat in &mut cluster.seats {

@@ -69,6 +69,7 @@ impl Membership {
             leaving: None,
             fee_wish: None,
             shared: None,
+            splits: None,
             absences: AbsencesView::default(),
             features: self.features.to_vec(),
             ignores_builder_urls: false,

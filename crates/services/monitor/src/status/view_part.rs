@@ -13,6 +13,7 @@ use hearth_api::disclosure::NodeCondition;
 use hearth_api::fee_recipient::{FeeRecipientProposal, ProposerConfigView};
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::StakeAnnouncement;
+use hearth_api::xmss_splits::SplitsView;
 use hearth_types::{Builder, OperatorIndex, ShareIndex};
 
 use super::dependencies::{Descriptions, ReportedSetup};
@@ -34,6 +35,7 @@ pub enum ViewPart {
     FeeProposal(Option<FeeRecipientProposal>),
     Deposit(DepositView),
     SharedStake(Box<SharedStakeView>),
+    Splits(Option<Box<SplitsView>>),
     /// The clients and other dependencies that each operator reports for its node, by operator
     /// number.
     About(BTreeMap<u8, ReportedSetup>),

@@ -48,6 +48,7 @@ impl Staker {
             stage: KeyStage::None,
             origin: None,
             outstanding: None,
+            registered: None,
         }];
 
         let validator = ValidatorDetail {

@@ -26,7 +26,17 @@ type EncappedKey = <XWing as Kem>::EncappedKey;
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 pub struct ShareRecipient(#[serde(with = "hex")] Vec<u8>);
 
+impl From<Vec<u8>> for ShareRecipient {
+    fn from(bytes: Vec<u8>) -> Self {
+        Self(bytes)
+    }
+}
+
 impl ShareRecipient {
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
     fn key(&self) -> Option<<XWing as Kem>::PublicKey> {
         <XWing as Kem>::PublicKey::from_bytes(&self.0).ok()
     }

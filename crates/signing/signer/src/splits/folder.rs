@@ -4,6 +4,7 @@
 //! ```text
 //! splits/HASH.json     a description and its sealed share
 //! splits/share-key     the key for shares that are on their way
+//! split-tables/        the splits' large public files, which need no wiping
 //! used-leaves.json     outside that folder, because it outlives the shares
 //! ```
 //!
@@ -22,6 +23,7 @@ use serde::de::DeserializeOwned;
 use super::{ShareKey, StoredSplit, UsedRanges};
 
 pub const SPLITS_FOLDER: &str = "splits";
+const TABLES_FOLDER: &str = "split-tables";
 const BEING_DESTROYED: &str = "splits.destroyed";
 const SHARE_KEY: &str = "share-key";
 /// Fits the largest description, with every character escaped.
@@ -102,9 +104,16 @@ impl SplitFolder<'_> {
         self.destroy_path(&self.path_of(split))
     }
 
-    /// Destroys every share, and any copies beside them.
+    pub fn tables(self) -> PathBuf {
+        self.0.join(TABLES_FOLDER)
+    }
+
+    /// Destroys every share, and any copies beside them. Also deletes the tables.
     pub fn destroy_all(self) -> io::Result<()> {
-        self.destroy_path(&self.folder())
+        self.destroy_path(&self.folder())?;
+
+        let tables = self.tables();
+        if is_there(&tables) { fs::remove_dir_all(&tables).map_err(at(&tables)) } else { Ok(()) }
     }
 
     fn destroy_path(self, path: &Path) -> io::Result<()> {
