@@ -92,8 +92,13 @@ async fn succeed_despite_hiccups(seed: u64, fork: ForkName) {
         assert!(counts.done == counts.due || name == "proposer preference", "{context}: {name}");
     }
     for server in &servers {
-        let next =
-            chain.produce(server.id(), SLOT.next(), SLOT, &requests::randao_reveal(fork), false);
+        let next = chain.produce(
+            server.id(),
+            SLOT.next(),
+            SLOT,
+            &requests::randao_reveal(fork).into(),
+            false,
+        );
         assert_eq!(next.unwrap().fee_recipient, RECIPIENT, "{context}");
     }
     assert_eq!(chain.slashable_pairs(), [], "{context}");

@@ -205,12 +205,13 @@ impl Race {
         };
         let reveal = sign(NonSlashableMessage::Randao { epoch: Epoch::new(0) });
         let builder = servers.first().unwrap().id();
-        let block = chain.lock().produce(builder, PROPOSAL, Slot::new(0), &reveal, false).unwrap();
+        let block =
+            chain.lock().produce(builder, PROPOSAL, Slot::new(0), &reveal.into(), false).unwrap();
         let root = block.payload.unwrap().root;
         let payload_signature = sign(NonSlashableMessage::Payload { slot: PROPOSAL, root });
         let block_signature = key.sign(&block.header.signing_root(&spec).unwrap()).to_bytes();
 
-        chain.lock().publish_block(&block, &block_signature, now()).unwrap();
+        chain.lock().publish_block(&block, &block_signature.into(), now()).unwrap();
         let payload = SignedDuty::Payload(Arc::new(block), payload_signature.into());
         Self { chain, servers, nodes, payload }
     }

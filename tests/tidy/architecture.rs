@@ -493,10 +493,10 @@ fn features_for_development_reach_no_release() {
         of_release.iter().find(|line| line.starts_with("tokio ")).expect("the node uses it");
     assert!(!tokio.contains("test-util"), "{tokio}");
 
-    // This feature creates leanXMSS keys, and signs with their seeds.
+    // This feature creates leanXMSS keys for public networks, and signs duties with their seeds.
     let shipped = features(&["--edges", "no-dev", "-p", "hearth-cli", "-p", "hearth-app"]);
     let xmss = shipped.iter().find(|line| line.starts_with("hearth-xmss ")).expect("both use it");
-    assert!(!xmss.ends_with("testing"), "{xmss}");
+    assert!(!xmss.contains("testing"), "{xmss}");
 }
 
 #[test]

@@ -72,7 +72,8 @@ pub(super) fn every_request(fork: ForkName) -> Vec<BeaconRequest> {
     let submit = |kind, finished| Submit { duty: Duty { slot, kind }, finished };
 
     let randao_reveal = randao_reveal(fork);
-    let block = Arc::new(chain.produce(node, slot, Slot::new(4), &randao_reveal, false).unwrap());
+    let block =
+        Arc::new(chain.produce(node, slot, Slot::new(4), &randao_reveal.into(), false).unwrap());
     let block_signature = key().sign(&block.header.signing_root(&spec).unwrap()).to_bytes();
 
     let data = chain.attestation_data(slot).unwrap();

@@ -2,8 +2,9 @@
 
 use hearth_sim::chain::{self, BeaconNodeId, Chain};
 use hearth_types::{
-    Epoch, ForkName, Proposal, ProposerPreferences, SignatureBytes, SignedBuilderRequestAuth,
-    SignedExecutionPayloadEnvelope, SignedObject, Slot, UnixMillis,
+    Epoch, ForkName, PayloadAttestationMessage, Proposal, ProposerPreferences, SignatureBytes,
+    SignedBuilderRequestAuth, SignedExecutionPayloadEnvelope, SignedObject, SingleAttestation,
+    Slot, UnixMillis,
 };
 use sha2::{Digest as _, Sha256};
 use ssz::{Decode, Encode as _};
@@ -102,8 +103,10 @@ impl Beacon for BeaconNode<'_> {
         let slot = Slot::new(slot);
         let randao = SignatureBytes::new(randao);
         let requests: Vec<SignedBuilderRequestAuth> = auths.iter().map(|it| decode(it)).collect();
-        let own =
-            self.chain.produce(self.id, slot, slot.saturating_sub(1), &randao, false).unwrap();
+        let own = self
+            .chain
+            .produce(self.id, slot, slot.saturating_sub(1), &randao.into(), false)
+            .unwrap();
         let block = self.chain.prefer_bid(own, &requests).unwrap();
 
         let contents = block.payload.map(|_| {
@@ -144,23 +147,22 @@ impl BeaconNode<'_> {
             Publication::Block { signed_block, .. } => {
                 let (block, signature) =
                     Proposal::read_signed(chain.spec(), ForkName::Gloas, true, &signed_block)?;
-                chain.publish_block(&block, &signature, self.now)
+                chain.publish_block(&block, &signature.into(), self.now)
             }
             Publication::Envelope { signed_envelope, proofs, blobs } => {
                 let contents = join([&signed_envelope, &proofs, &blobs]);
                 chain.submit_envelope(self.id, &contents, true, self.now)
             }
             Publication::Attestation { single_attestation } => {
-                chain.submit(decode(&single_attestation))
+                chain.submit(decode::<SingleAttestation>(&single_attestation))
             }
-            Publication::PayloadAttestation { message } => {
-                chain.submit_payload_attestation(&decode(&message))
-            }
+            Publication::PayloadAttestation { message } => chain
+                .submit_payload_attestation(&decode::<PayloadAttestationMessage>(&message).into()),
             Publication::Preferences { signed_preferences } => {
                 let (message, signature) = signed_preferences.split_last_chunk().unwrap();
                 let message: ProposerPreferences = decode(message);
                 let signed = SignedObject { message, signature: SignatureBytes::new(*signature) };
-                chain.submit_preferences(self.id, &signed)
+                chain.submit_preferences(self.id, &signed.into())
             }
             Publication::BuilderPreferences { signed_auth, .. } => {
                 chain.submit_builder_request(&decode(&signed_auth))

@@ -15,13 +15,15 @@
 //! secrets, cache     the seeds of an opened keystore, and their trees
 //! randomizer         the search that takes almost all of a signature's time
 //! split              threshold signatures: dealing a key's leaves to operators, and both rounds
-//! testing            small keys that sign, behind the feature of that name
+//! small_key          keys for the demo and practice runs, behind the feature `small-keys`
+//! testing            keys that sign anything, behind the feature of that name
 //! ```
 //!
 //! `hearth-keystore` opens a keystore with its password. This crate only reads the public fields,
 //! so that the app can use it.
 //!
-//! Invariant: without the feature `testing`, nothing here creates a key or signs with a seed.
+//! Invariant: without the feature `testing`, nothing here creates a key for a public network, or
+//! signs a duty with a seed.
 
 mod cache;
 mod files;
@@ -32,6 +34,8 @@ mod randomizer;
 mod registration;
 mod secrets;
 mod signature;
+#[cfg(feature = "small-keys")]
+mod small_key;
 pub mod split;
 #[cfg(feature = "testing")]
 pub mod testing;
@@ -49,3 +53,5 @@ pub use registration::{
 };
 pub use secrets::{KeySecrets, VrfSeed, XmssSeed};
 pub use signature::{XmssSignature, verify_duty};
+#[cfg(feature = "small-keys")]
+pub use small_key::SmallKey;

@@ -12,6 +12,8 @@ mod full_blocks;
 mod gloas_tests;
 mod imports;
 mod izar;
+#[cfg(test)]
+pub(crate) mod izar_tests;
 mod network;
 mod newcomers;
 mod node_memory;
@@ -20,6 +22,7 @@ mod preferences;
 mod rates;
 mod senders;
 mod service;
+mod signatures;
 mod slashed;
 mod slashing_detector;
 mod splits;
@@ -31,12 +34,14 @@ pub use answers::ChainView;
 pub use bids::BidSource;
 use branch::Branch;
 pub use branch::BranchId;
-use hearth_crypto::{PublicKey, Signature};
+use hearth_crypto::PublicKey;
 use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, Checkpoint, CommitteeIndex, Epoch, ForkSchedule,
     Root, SignatureBytes, SigningRoot, SingleAttestation, Slot, ValidatorIndex, ValidatorPubkey,
+    ValidatorSignature,
 };
 pub use imports::Import;
+pub use izar::Orbit;
 pub use preferences::BeaconNodeId;
 pub(crate) use rates::Rates;
 use serde::Serialize;
@@ -48,6 +53,9 @@ use thiserror::Error;
 
 /// Slots after which an attestation can no longer be included.
 const INCLUSION_WINDOW: u64 = 32;
+
+/// An attestation with the signature of its fork.
+type Vote = SingleAttestation<ValidatorSignature>;
 
 /// Reason why the chain rejects a message.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
@@ -94,6 +102,9 @@ pub enum Rejection {
     /// The named part of the message, such as its target or parent, doesn't match this chain.
     #[error("the {0} does not belong to this chain")]
     Elsewhere(&'static str),
+    /// The duties of this epoch are only drawn at the fork.
+    #[error("duties for epoch {0} are not available until the Izar fork")]
+    BeforeIzar(Epoch),
     /// The slot is in the future or too old.
     #[error("slot {0} is in the future or too far in the past")]
     OutOfTime(Slot),
@@ -102,7 +113,8 @@ pub enum Rejection {
     BadSignature(ValidatorIndex),
 }
 
-/// Two messages of one validator that are slashable together.
+/// Two messages of one validator that are slashable together, or that give away its key because
+/// they open the same leaf.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct SlashablePair {
     pub validator: ValidatorIndex,
@@ -161,6 +173,7 @@ pub struct Chain {
     bids: bids::Bids,
     full_blocks: full_blocks::FullBlocks,
     imports: imports::Imports,
+    izar: izar::Izar,
     payloads: payloads::Payloads,
     preferences: preferences::PreferencesPool,
     slashed: slashed::Slashed,
@@ -201,6 +214,7 @@ impl Chain {
             bids: bids::Bids::default(),
             full_blocks: full_blocks::FullBlocks::default(),
             imports: imports::Imports::default(),
+            izar: izar::Izar::default(),
             payloads: payloads::Payloads::default(),
             preferences: preferences::PreferencesPool::default(),
             slashed: slashed::Slashed::default(),
@@ -247,25 +261,35 @@ impl Chain {
     pub fn advance(&mut self, now: Slot) {
         while self.head < now {
             let slot = self.head.next();
-            self.side_branches.iter_mut().for_each(|branch| branch.grow(slot));
+            let oldest = self.oldest_vote_for(slot);
+            self.side_branches.iter_mut().for_each(|branch| branch.grow(slot, oldest));
 
             if self.empty.contains(&slot) {
                 self.head = slot;
                 continue;
             }
 
-            self.branch.grow(slot);
+            self.branch.grow(slot, oldest);
 
             // Include the doppelganger's attestation if it had a duty in the previous slot, which
             // is still `self.head` here.
             if let Some((stolen, from)) = self.stolen_key
-                && (from..slot).contains(&self.head)
+                && (from.max(oldest)..slot).contains(&self.head)
                 && self.other_program_ends.is_none_or(|end| self.head < end)
                 && self.committee(self.head).contains(&stolen)
             {
                 self.branch.included.insert((self.head, stolen), slot);
             }
             self.head = slot;
+        }
+    }
+
+    /// The first slot whose attestations fit into the block of `slot`. Izar's blocks can't have any
+    /// with a BLS signature.
+    fn oldest_vote_for(&self, slot: Slot) -> Slot {
+        match self.izar() {
+            Some(izar) if self.is_izar(slot) => self.spec.first_slot(izar),
+            _ => Slot::new(0),
         }
     }
 
@@ -312,7 +336,7 @@ impl Chain {
     /// The attester duty of `validator` in `epoch`. Its slot within the epoch changes from one
     /// epoch to the next. `None` if the validator is unknown, or has no duties in that epoch.
     pub fn duty(&self, validator: ValidatorIndex, epoch: Epoch) -> Option<AttesterDuty> {
-        let pubkey = self.pubkey_of(validator)?;
+        let pubkey = self.key_in(validator, epoch)?;
         let slot = self.branch.duty_slot(&self.spec, validator, epoch);
         let committee = self.committee(slot);
         Some(AttesterDuty {
@@ -357,9 +381,7 @@ impl Chain {
     /// The data of the attestation by validator `of` for `slot`, as blocks show it. While a
     /// doppelganger is active, this is the doppelganger's data.
     pub(crate) fn vote_in_block(&self, slot: Slot, of: ValidatorIndex) -> Option<AttestationData> {
-        if self.stolen_key.is_some_and(|(stolen, from)| {
-            stolen == of && slot >= from && self.other_program_ends.is_none_or(|end| slot < end)
-        }) {
+        if self.is_stolen(slot, of) {
             let beacon_block_root = self.root_at(slot.saturating_sub(1));
             return Some(AttestationData { beacon_block_root, ..self.attestation_data(slot)? });
         }
@@ -367,10 +389,24 @@ impl Chain {
         self.branch.accepted.get(&(slot, of)).map(|vote| vote.data)
     }
 
+    /// The signature of that attestation. A doppelganger's is made up, except for its leaf.
+    pub fn vote_signature(&self, slot: Slot, of: ValidatorIndex) -> Option<ValidatorSignature> {
+        if self.is_stolen(slot, of) {
+            return Some(self.foreign_signature(&self.attestation_data(slot)?));
+        }
+        self.branch.accepted.get(&(slot, of)).map(|vote| vote.signature.clone())
+    }
+
+    fn is_stolen(&self, slot: Slot, validator: ValidatorIndex) -> bool {
+        self.stolen_key.is_some_and(|(stolen, from)| stolen == validator && slot >= from)
+            && self.other_program_ends.is_none_or(|end| slot < end)
+    }
+
     /// Adds an attestation to the pool, or returns why it was rejected. Each valid signature is
     /// checked against everything else that its validator signed.
-    pub fn submit(&mut self, attestation: SingleAttestation) -> Result<(), Rejection> {
-        let SingleAttestation { committee_index, attester_index: validator, data, signature } =
+    pub fn submit(&mut self, attestation: impl Into<Vote>) -> Result<(), Rejection> {
+        let attestation = attestation.into();
+        let SingleAttestation { committee_index, attester_index: validator, data, .. } =
             attestation;
         let slot = data.slot;
 
@@ -379,7 +415,7 @@ impl Chain {
         if self.branch.accepted.get(&(slot, validator)) != Some(&attestation) {
             let vote =
                 SlashableMessage::vote(&self.spec, &data).ok_or(Rejection::Elsewhere("fork"))?;
-            self.check(validator, &SigningRoot::new(vote.root), &signature)?;
+            self.check_duty(validator, slot, SigningRoot::new(vote.root), &attestation.signature)?;
             self.detector.record(&self.spec, validator, vote);
         }
 
@@ -399,7 +435,7 @@ impl Chain {
             return Err(Rejection::Elsewhere("source"));
         }
 
-        self.gossip(attestation);
+        self.gossip(&attestation);
         Ok(())
     }
 
@@ -408,16 +444,16 @@ impl Chain {
     pub fn add_foreign_vote(&mut self, validator: ValidatorIndex, data: AttestationData) {
         let Some(vote) = SlashableMessage::vote(&self.spec, &data) else { return };
         self.detector.record(&self.spec, validator, vote);
-        self.gossip(SingleAttestation {
+        self.gossip(&SingleAttestation {
             committee_index: CommitteeIndex::new(0),
             attester_index: validator,
             data,
-            signature: SignatureBytes::new([0; 96]),
+            signature: self.foreign_signature(&data),
         });
     }
 
     /// Passes an attestation to every branch that can include it.
-    fn gossip(&mut self, attestation: SingleAttestation) {
+    fn gossip(&mut self, attestation: &Vote) {
         for branch in std::iter::once(&mut self.branch).chain(&mut self.side_branches) {
             branch.offer(&self.spec, attestation);
         }
@@ -496,33 +532,6 @@ impl Chain {
     /// Checkpoint of `epoch`.
     pub fn checkpoint(&self, epoch: Epoch) -> Checkpoint {
         self.branch.checkpoint(&self.spec, epoch)
-    }
-
-    /// Remembers a valid signature, so that it is not checked again.
-    pub fn remember_signature(
-        &mut self,
-        validator: ValidatorIndex,
-        root: SigningRoot,
-        signature: SignatureBytes,
-    ) {
-        self.proven.insert((validator, root, signature));
-    }
-
-    /// Verifies a validator's signature over `root`.
-    fn check(
-        &self,
-        validator: ValidatorIndex,
-        root: &SigningRoot,
-        signature: &SignatureBytes,
-    ) -> Result<(), Rejection> {
-        let key: &PublicKey = self.key(validator).ok_or(Rejection::NoSuchValidator(validator))?;
-        let signed = self.proven.contains(&(validator, *root, *signature))
-            || Signature::from_bytes(signature.as_bytes()).is_ok_and(|s| s.verify(key, root));
-        if signed { Ok(()) } else { Err(Rejection::BadSignature(validator)) }
-    }
-
-    fn key(&self, validator: ValidatorIndex) -> Option<&PublicKey> {
-        self.validators.get(usize::try_from(validator.get()).ok()?)
     }
 }
 

@@ -20,6 +20,7 @@ mod port;
 pub mod practice;
 mod rewards;
 mod service;
+mod submissions;
 mod version;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +30,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use axum::Router;
+use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Json, Path, Query, Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
@@ -37,8 +39,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::stream::{self, Stream};
 use hearth_types::{
-    AttestationData, BeaconClients, Epoch, ForkName, Gwei, Proposal, Root, SignatureBytes,
-    SingleAttestation, Slot, SyncCommitteeMessage, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    AttestationData, BeaconClients, Epoch, ForkName, Gwei, Proposal, RandaoReveal, Root, Slot,
+    SyncCommitteeMessage, UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorSignature,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -130,7 +132,7 @@ impl SharedChain {
     fn produce(
         &self,
         slot: Slot,
-        randao_reveal: &SignatureBytes,
+        randao_reveal: &RandaoReveal,
         builders: bool,
     ) -> Result<Proposal, Rejection> {
         let parent = self.own_head().min(slot.saturating_sub(1));
@@ -159,6 +161,7 @@ impl SharedChain {
         let mut chain = self.lock();
         chain.advance(slot);
         self.balances.advance(&chain, &self.deposits);
+        self.adopt_registered_keys(&mut chain);
 
         // Validators that were added after genesis have duties from their activation to their exit.
         for index in chain.newcomers() {
@@ -457,6 +460,11 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         entries.insert(name.to_owned(), json!(size.to_string()));
     }
     entries.extend(constants::constants());
+    if chain.izar().is_some() {
+        let (core, orbit) = chain.core_and_orbit_size();
+        entries.insert("CORE_SIZE".to_owned(), json!(core.to_string()));
+        entries.insert("ORBIT_SIZE".to_owned(), json!(orbit.to_string()));
+    }
     if let Some(limit) = chain.scheduled_gas_limit()
         && !hides_gas_limit
     {
@@ -619,6 +627,7 @@ async fn attester_duties(
     let duties: Vec<_> =
         asked.into_iter().filter_map(|validator| chain.duty(validator, epoch)).collect();
     let dependent_root = chain.root_at(chain.spec().first_slot(epoch.saturating_sub(1)));
+    let duties = izar::duties_json(&duties);
     Json(json!({ "data": duties, "dependent_root": dependent_root, "execution_optimistic": false }))
         .into_response()
 }
@@ -734,10 +743,14 @@ async fn block(State(chain): State<SharedChain>, Path(id): Path<String>) -> Resp
     }
     let ours = voters.into_values().map(|(data, voters)| {
         let members = chain.committee(data.slot).into_iter();
-        aggregate(data, "0x0100000000000000", members.map(|member| voters.contains(&member)))
+        let bits = members.map(|member| voters.contains(&member));
+        let signatures = voters.iter().filter_map(|voter| chain.vote_signature(data.slot, *voter));
+        aggregate(&chain, data, "0x0100000000000000", bits, signatures)
     });
-    let others = chain.votes_of_others(slot).into_iter();
-    let others = others.map(|(data, bits)| aggregate(data, "0x0200000000000000", bits.into_iter()));
+    let others = chain.votes_of_others(slot).into_iter().map(|(data, bits)| {
+        let signatures = bits.iter().filter(|bit| **bit).map(|_| chain.foreign_signature(&data));
+        aggregate(&chain, data, "0x0200000000000000", bits.iter().copied(), signatures)
+    });
     let attestations: Vec<Value> = ours.chain(others).collect();
 
     let members = chain.sync_duties(&chain.sync_votes(slot.saturating_sub(1)));
@@ -762,12 +775,16 @@ async fn block(State(chain): State<SharedChain>, Path(id): Path<String>) -> Resp
         body.insert("sync_aggregate".to_owned(), json!({ "sync_committee_bits": bits }));
     }
 
-    data(json!({ "message": {
+    let message = json!({
         "slot": slot,
         "proposer_index": chain.proposer_of(slot),
         "parent_root": chain.parent_root(slot),
         "body": body,
-    }}))
+    });
+    match chain.block_signature(slot) {
+        Some(signature) => data(json!({ "message": message, "signature": signature })),
+        None => data(json!({ "message": message })),
+    }
 }
 
 /// Responds with the payload of a past slot, reduced to its hash, fee recipient and withdrawals.
@@ -791,19 +808,25 @@ async fn envelope(State(shared): State<SharedChain>, Path(slot): Path<Slot>) -> 
     ))
 }
 
-/// Aggregate of one committee in a block.
+/// Aggregate of one committee in a block. From Izar on, it lists its attesters' signatures.
 fn aggregate(
+    chain: &Chain,
     data: AttestationData,
     committee_bits: &str,
     attested: impl Iterator<Item = bool>,
+    signatures: impl Iterator<Item = ValidatorSignature>,
 ) -> Value {
     // The bit after the last member marks the end of the list.
     let bits: Vec<bool> = attested.chain([true]).collect();
-    json!({
-        "aggregation_bits": format!("0x{}", hex::encode(bytes_of(&bits))),
-        "committee_bits": committee_bits,
-        "data": data,
-    })
+    let mut fields = serde_json::Map::from_iter([
+        ("aggregation_bits".to_owned(), json!(format!("0x{}", hex::encode(bytes_of(&bits))))),
+        ("committee_bits".to_owned(), json!(committee_bits)),
+        ("data".to_owned(), json!(data)),
+    ]);
+    if chain.is_izar(data.slot) {
+        fields.insert("signature".to_owned(), json!(Vec::from_iter(signatures)));
+    }
+    Value::Object(fields)
 }
 
 async fn committees(
@@ -820,16 +843,13 @@ async fn committees(
     data(json!(committees))
 }
 
-async fn submit(
-    State(shared): State<SharedChain>,
-    headers: HeaderMap,
-    Json(attestations): Json<Vec<SingleAttestation>>,
-) -> Response {
+async fn submit(State(shared): State<SharedChain>, headers: HeaderMap, body: Bytes) -> Response {
     if !headers.contains_key("eth-consensus-version") {
         return refuse(StatusCode::BAD_REQUEST, "header Eth-Consensus-Version is missing");
     }
-    let mut chain = shared.lock();
-    outcome(attestations.into_iter().map(|attestation| chain.submit_at(shared.node, attestation)))
+    submissions::submit_each(&mut shared.lock(), &headers, &body, |chain, attestation| {
+        chain.submit_at(shared.node, attestation)
+    })
 }
 
 async fn sync_duties(
@@ -842,6 +862,13 @@ async fn sync_duties(
 }
 
 async fn block_root(State(chain): State<SharedChain>, Path(id): Path<String>) -> Response {
+    // As with its header, a published block can be looked up by its real root.
+    if let Ok(root) = id.parse()
+        && chain.slot_of_imported(root).is_some()
+    {
+        return data(json!({ "root": root }));
+    }
+
     let head = chain.own_head();
     let chain = chain.lock();
     match slot_of_block(&chain, head, &id) {

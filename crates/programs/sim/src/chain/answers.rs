@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
-use hearth_types::{ForkName, Proposal, Root, UnixMillis, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Proposal, Root, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
-use super::izar::bls_only;
 use super::{BeaconNodeId, BranchId, Chain, Rejection};
 
 /// One beacon node's view of the chain.
@@ -46,9 +45,9 @@ impl Chain {
         self.on(branch, |chain| chain.respond(query, view, now))
     }
 
-    /// Hearth reads a block with its own tables, which only an outdated draft of Heze fails to match.
+    /// Hearth reads a block with its own tables, which only an outdated draft fails to match.
     fn read_as_hearth(&self, proposal: Proposal) -> Result<Proposal, Rejection> {
-        if proposal.fork != ForkName::Heze {
+        if !self.service.outdates_draft {
             return Ok(proposal);
         }
         Ok(Proposal::read(&self.spec, proposal.fork, proposal.blinded, proposal.bytes)?)
@@ -65,13 +64,16 @@ impl Chain {
             BeaconRequest::Validators { pubkeys } => {
                 let record = |pubkey: &ValidatorPubkey| {
                     let index = self.index_of(pubkey)?;
+                    // The adapter finds a validator by its index after Izar. The fork exits
+                    // it unless it has registered.
+                    let has_key = self.key_in(index, self.spec.epoch_of(self.head)).is_some();
                     Some(ValidatorRecord {
                         pubkey: *pubkey,
                         index,
-                        active: true,
+                        active: has_key,
                         slashed: self.is_slashed(index),
                         pending_activation: None,
-                        exit_epoch: self.leaves(index),
+                        exit_epoch: if has_key { self.leaves(index) } else { self.izar() },
                         paid_out: false,
                     })
                 };
@@ -79,10 +81,10 @@ impl Chain {
             }
             BeaconRequest::AttesterDuties { epoch, validators } => {
                 let duty = |validator: &ValidatorIndex| self.duty(*validator, epoch);
-                BeaconResponse::AttesterDuties {
-                    epoch,
-                    duties: Ok(validators.iter().filter_map(duty).collect()),
-                }
+                let duties = self
+                    .check_duties_are_drawn(epoch)
+                    .map(|()| validators.iter().filter_map(duty).collect());
+                BeaconResponse::AttesterDuties { epoch, duties: duties.map_err(refused) }
             }
             BeaconRequest::AttestationData { slot } => {
                 // The slot can be in the future if the clock of the caller is fast.
@@ -95,7 +97,7 @@ impl Chain {
             BeaconRequest::Submit { duty, finished } => {
                 let validators = finished.count();
                 let outcome = self.accept_duty(node, finished, now);
-                let outcome = outcome.map_err(|error| BeaconFailure::Refused(error.to_string()));
+                let outcome = outcome.map_err(refused);
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
             BeaconRequest::SyncDuties { epoch, .. } if !self.has_sync_duties(epoch) => {
@@ -105,10 +107,10 @@ impl Chain {
                 BeaconResponse::SyncDuties { epoch, duties: Ok(self.sync_duties(&validators)) }
             }
             BeaconRequest::PayloadDuties { epoch, validators } => {
-                let duties = match self.check_payload_committees_exist() {
-                    Ok(()) => Ok(self.payload_duties(epoch, &validators)),
-                    Err(rejection) => Err(BeaconFailure::Refused(rejection.to_string())),
-                };
+                let known =
+                    self.check_payload_committees_exist().and(self.check_duties_are_drawn(epoch));
+                let duties =
+                    known.map(|()| self.payload_duties(epoch, &validators)).map_err(refused);
                 BeaconResponse::PayloadDuties { epoch, duties }
             }
             BeaconRequest::PayloadStatus { slot } => {
@@ -125,21 +127,20 @@ impl Chain {
                 BeaconResponse::HeadRoot { slot, root: Ok(self.root_at(self.head())) }
             }
             BeaconRequest::ProposerDuties { epoch } => {
-                BeaconResponse::ProposerDuties { epoch, duties: Ok(self.proposers(epoch)) }
+                let duties = self.check_duties_are_drawn(epoch).map(|()| self.proposers(epoch));
+                BeaconResponse::ProposerDuties { epoch, duties: duties.map_err(refused) }
             }
             BeaconRequest::Block { slot, randao_reveal, builders_until, builders } => {
                 let asks_builders = builders_until.is_some();
                 let requests = builders.iter().map(|builder| &builder.auth);
-                let proposal = bls_only(randao_reveal.bls())
-                    .and_then(|reveal| {
-                        self.produce(node, slot, slot.saturating_sub(1), &reveal, asks_builders)
-                    })
+                let proposal = self
+                    .produce(node, slot, slot.saturating_sub(1), &randao_reveal, asks_builders)
                     .and_then(
                         |own| if asks_builders { self.prefer_bid(own, requests) } else { Ok(own) },
                     )
                     .and_then(|proposal| self.read_as_hearth(proposal))
                     .map(Arc::new);
-                let proposal = proposal.map_err(|error| BeaconFailure::Refused(error.to_string()));
+                let proposal = proposal.map_err(refused);
                 BeaconResponse::Block { slot, proposal }
             }
             BeaconRequest::Aggregates { data, committees } => {
@@ -183,7 +184,7 @@ impl Chain {
                     }
                     Announcement::Preferences(signed) => {
                         // The HTTP client doesn't report a rejected repeat either.
-                        let _outcome = signed.bls().map(|it| self.submit_preferences(node, &it));
+                        let _outcome = self.submit_preferences(node, &signed);
                     }
                     Announcement::Builders(builders) => {
                         for builder in builders {
@@ -196,6 +197,10 @@ impl Chain {
             }
         }
     }
+}
+
+fn refused(rejection: Rejection) -> BeaconFailure {
+    BeaconFailure::Refused(rejection.to_string())
 }
 
 /// A beacon node refuses a request for aggregates or contributions while it has no messages.

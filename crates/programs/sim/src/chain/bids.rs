@@ -65,6 +65,11 @@ impl Chain {
         };
 
         if let BidSource::Builder(host) = source {
+            // No builder API takes Izar's signatures.
+            if self.is_izar(slot) {
+                return Ok(own);
+            }
+
             let is_for_builder = |it: &&SignedBuilderRequestAuth| {
                 it.message.slot == slot && it.message.data == host.as_bytes()
             };
@@ -92,6 +97,6 @@ impl Chain {
         let proposer = self.proposer(slot).ok_or(Rejection::OutOfTime(slot))?;
         let auth = signed.message.reduced().ok_or(Rejection::Elsewhere("builder"))?;
         let message = NonSlashableMessage::BuilderAuth(auth);
-        self.check_non_slashable(proposer.validator_index, message, &signed.signature)
+        self.check_bls_message(proposer.validator_index, message, &signed.signature)
     }
 }

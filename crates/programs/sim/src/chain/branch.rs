@@ -6,9 +6,10 @@ use std::ops::Range;
 
 use hearth_crypto::k1::keccak256;
 use hearth_types::{
-    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Epoch, Root, SingleAttestation, Slot,
-    ValidatorIndex,
+    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Epoch, Root, Slot, ValidatorIndex,
 };
+
+use super::Vote;
 
 /// Number of a branch, in the order of their creation. The chain begins with number 0.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
@@ -24,9 +25,9 @@ pub(super) struct Branch {
     /// How many extra slots the attester duties are rotated by, from each of these epochs on.
     rotations: BTreeMap<Epoch, u64>,
     /// Attestations that the branch has accepted, by the slot and validator of their duty.
-    pub(super) accepted: BTreeMap<(Slot, ValidatorIndex), SingleAttestation>,
+    pub(super) accepted: BTreeMap<(Slot, ValidatorIndex), Vote>,
     /// Accepted attestations that are waiting for a block.
-    pub(super) pool: BTreeMap<(Slot, ValidatorIndex), SingleAttestation>,
+    pub(super) pool: BTreeMap<(Slot, ValidatorIndex), Vote>,
     /// For each included attestation, the slot of the block that included it.
     pub(super) included: BTreeMap<(Slot, ValidatorIndex), Slot>,
 }
@@ -59,13 +60,15 @@ impl Branch {
         other.included.retain(|_, block| *block <= last);
         let waiting = self.accepted.iter().filter(|(key, _)| !other.included.contains_key(key));
         let fitting = waiting.filter(|(_, vote)| other.can_include(spec, vote));
-        other.pool = fitting.map(|(key, vote)| (*key, *vote)).collect();
+        other.pool = fitting.map(|(key, vote)| (*key, vote.clone())).collect();
         other
     }
 
-    /// Adds the block of the next slot, with the attestations that arrived before it.
-    pub(super) fn grow(&mut self, slot: Slot) {
+    /// Adds the block of the next slot, with the attestations from `oldest` on that arrived before
+    /// it.
+    pub(super) fn grow(&mut self, slot: Slot, oldest: Slot) {
         self.add_block(slot);
+        self.pool.retain(|(voted, _), _| *voted >= oldest);
         for (key, _) in self.pool.extract_if(.., |(voted, _), _| *voted < slot) {
             self.included.entry(key).or_insert(slot);
         }
@@ -81,16 +84,17 @@ impl Branch {
 
     /// Adds an attestation to the pool, if this branch can include it and it's the first one for
     /// its duty.
-    pub(super) fn offer(&mut self, spec: &ChainSpec, vote: SingleAttestation) {
+    pub(super) fn offer(&mut self, spec: &ChainSpec, vote: &Vote) {
         let key = (vote.data.slot, vote.attester_index);
-        if self.can_include(spec, &vote) && !self.included.contains_key(&key) {
-            self.accepted.insert(key, *self.pool.entry(key).or_insert(vote));
+        if self.can_include(spec, vote) && !self.included.contains_key(&key) {
+            let first = self.pool.entry(key).or_insert_with(|| vote.clone());
+            self.accepted.insert(key, first.clone());
         }
     }
 
     /// Whether this branch can include an attestation: the validator's duty is in that slot, and
     /// the source and target match.
-    fn can_include(&self, spec: &ChainSpec, vote: &SingleAttestation) -> bool {
+    fn can_include(&self, spec: &ChainSpec, vote: &Vote) -> bool {
         let honest = self.vote(spec, vote.data.slot);
         let has_duty =
             self.duty_slot(spec, vote.attester_index, honest.target.epoch) == honest.slot;

@@ -1,12 +1,14 @@
 //! Blocks with mainnet's sizes. Only the beacon node that built one has its blobs.
 
-use hearth_types::{BlockSizes, Preset, Proposal, Root, ShapeError};
+use hearth_types::{BlockSizes, Preset, Proposal, Root, ShapeError, ValidatorSignature};
 
 use super::{BeaconNodeId, Chain};
 
 #[derive(Debug, Default)]
 pub(super) struct FullBlocks {
     sizes: BlockSizes,
+    /// How many attestation signatures a block has from Izar on, whatever `sizes` says.
+    izar_signatures: Option<usize>,
     /// The blocks that were built for the current slot and later ones.
     built: Vec<BuiltBlock>,
 }
@@ -20,11 +22,20 @@ pub(super) struct BuiltBlock {
 }
 
 impl Chain {
-    /// Fills each locally built block, its payload and its blobs up to these sizes.
+    /// Fills each locally built block, its payload and its blobs up to these sizes. Before Izar, a
+    /// block doesn't grow beyond [`BlockSizes::FULL`].
     #[must_use]
     pub const fn with_block_sizes(mut self, sizes: BlockSizes) -> Self {
         self.full_blocks.sizes = sizes;
         self.with_room_for_attestations()
+    }
+
+    /// Fills each locally built block from Izar on with this many attestation signatures, which may
+    /// be up to 576.
+    #[must_use]
+    pub const fn with_izar_signatures(mut self, count: usize) -> Self {
+        self.full_blocks.izar_signatures = Some(count);
+        self
     }
 
     /// A block is padded with attestations, and the minimal preset only has room for 8 kB of them.
@@ -42,7 +53,12 @@ impl Chain {
         node: BeaconNodeId,
         minimal: Proposal,
     ) -> Result<Proposal, ShapeError> {
-        let sizes = self.full_blocks.sizes;
+        let mut sizes = self.full_blocks.sizes;
+        if !self.is_izar(minimal.header.slot) {
+            sizes.block_bytes = sizes.block_bytes.min(BlockSizes::FULL.block_bytes);
+        } else if let Some(count) = self.full_blocks.izar_signatures {
+            sizes.block_bytes = count.saturating_mul(ValidatorSignature::XMSS_BYTES);
+        }
         if sizes == BlockSizes::default() {
             return Ok(minimal);
         }

@@ -194,7 +194,7 @@ fn wrong_payload_attestations_are_rejected() {
     ] {
         let signature = sign(&chain, NonSlashableMessage::PayloadAttestation(data), signer);
         let message = PayloadAttestationMessage { validator_index, data, signature };
-        assert_eq!(chain.submit_payload_attestation(&message), expected);
+        assert_eq!(chain.submit_payload_attestation(&message.into()), expected);
         assert_eq!(
             chain.payload_attestation_counts(SLOT),
             DutyCounts::single(true, expected.is_ok())
@@ -256,19 +256,19 @@ fn submit_preferences(
     signer: ValidatorIndex,
 ) -> Result<(), Rejection> {
     let signature = sign(chain, NonSlashableMessage::ProposerPreferences(message), signer);
-    chain.submit_preferences(NODE, &SignedObject { message, signature })
+    chain.submit_preferences(NODE, &SignedObject { message, signature }.into())
 }
 
 fn produce(chain: &mut Chain, node: BeaconNodeId) -> Proposal {
     let reveal =
         sign(chain, NonSlashableMessage::Randao { epoch: chain.spec().epoch_of(SLOT) }, PROPOSER);
-    chain.produce(node, SLOT, SLOT.saturating_sub(1), &reveal, false).unwrap()
+    chain.produce(node, SLOT, SLOT.saturating_sub(1), &reveal.into(), false).unwrap()
 }
 
 fn publish_block(chain: &mut Chain, block: &Proposal) {
     let signature = secret(PROPOSER).sign(&block.header.signing_root(chain.spec()).unwrap());
     let now = chain.spec().slot_start(SLOT);
-    chain.publish_block(block, &signature.to_bytes(), now).unwrap();
+    chain.publish_block(block, &signature.to_bytes().into(), now).unwrap();
 }
 
 fn signed_envelope(

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::{BeaconRequest, SignedDuty};
-use hearth_types::{Proposal, Root, SignatureBytes, Slot, UnixMillis};
+use hearth_types::{Proposal, Root, Slot, UnixMillis, ValidatorSignature};
 
 use super::{BeaconNodeId, Chain, ChainView, Rejection};
 
@@ -68,7 +68,7 @@ impl Chain {
     pub fn publish_block(
         &mut self,
         proposal: &Proposal,
-        signature: &SignatureBytes,
+        signature: &ValidatorSignature,
         now: UnixMillis,
     ) -> Result<(), Rejection> {
         self.submit_block(proposal, signature)?;

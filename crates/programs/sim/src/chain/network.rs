@@ -51,10 +51,13 @@ impl Chain {
         let in_time = (last.get()..slot.get()).map(|voted| (voted, false));
         let too_late = (block_before(last).get()..last.get()).map(|voted| (voted, true));
 
-        let votes = in_time.chain(too_late).filter_map(|(voted, are_late)| {
-            let bits = (0..members).map(|member| (member < late) == are_late).collect();
-            Some((self.attestation_data(Slot::new(voted))?, bits))
-        });
+        let oldest = self.oldest_vote_for(slot).get();
+        let votes = in_time.chain(too_late).filter(|(voted, _)| *voted >= oldest).filter_map(
+            |(voted, are_late)| {
+                let bits = (0..members).map(|member| (member < late) == are_late).collect();
+                Some((self.attestation_data(Slot::new(voted))?, bits))
+            },
+        );
         votes.collect()
     }
 

@@ -36,6 +36,7 @@ impl Chain {
 
     pub(crate) fn has_duties(&self, validator: ValidatorIndex, epoch: Epoch) -> bool {
         self.active_epochs(validator).contains(&epoch)
-            && self.izar().is_none_or(|izar| epoch < izar)
+            && self.key_in(validator, epoch).is_some()
+            && self.is_drawn(validator, epoch)
     }
 }

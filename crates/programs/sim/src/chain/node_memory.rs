@@ -6,11 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_types::{
-    Epoch, ExecutionAddress, SingleAttestation, Slot, SyncCommitteeMessage, ValidatorIndex,
-};
+use hearth_types::{Epoch, ExecutionAddress, Slot, SyncCommitteeMessage, ValidatorIndex};
 
-use super::{BeaconNodeId, Chain, INCLUSION_WINDOW, Rejection};
+use super::{BeaconNodeId, Chain, INCLUSION_WINDOW, Rejection, Vote};
 
 #[derive(Debug, Default)]
 pub(super) struct NodeMemory {
@@ -75,10 +73,12 @@ impl Chain {
     pub(crate) fn submit_at(
         &mut self,
         node: BeaconNodeId,
-        attestation: SingleAttestation,
+        attestation: Vote,
     ) -> Result<(), Rejection> {
+        let slot = attestation.data.slot;
+        let attester = attestation.attester_index;
         self.submit(attestation)?;
-        self.memory(node).attestations.insert(attestation.data.slot, attestation.attester_index);
+        self.memory(node).attestations.insert(slot, attester);
         Ok(())
     }
 
@@ -158,7 +158,8 @@ mod tests {
         chain.prepare(restarted, VALIDATOR, recipient);
         chain.restart_beacon_node(restarted);
 
-        let blocks = NODES.map(|node| chain.produce(node, SLOT, Slot::new(4), &reveal, false));
+        let blocks =
+            NODES.map(|node| chain.produce(node, SLOT, Slot::new(4), &reveal.into(), false));
         assert_eq!(blocks.map(|block| block.unwrap().fee_recipient), [recipient, nobody, nobody]);
     }
 
@@ -172,7 +173,7 @@ mod tests {
         chain.subscribe_sync_member(expired, &[0], Epoch::new(1));
 
         let data = chain.attestation_data(SLOT).unwrap();
-        let attestation = SingleAttestation {
+        let attestation = hearth_types::SingleAttestation {
             committee_index: CommitteeIndex::new(0),
             attester_index: VALIDATOR,
             data,
@@ -180,7 +181,7 @@ mod tests {
                 .sign(&unsigned_attestation(chain.spec(), &data).unwrap().root)
                 .to_bytes(),
         };
-        chain.submit_at(submitter, attestation).unwrap();
+        chain.submit_at(submitter, attestation.into()).unwrap();
 
         let head = data.beacon_block_root;
         let message =

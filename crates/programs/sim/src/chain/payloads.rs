@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_crypto::k1::keccak256;
 use hearth_types::{
     CommitteeIndex, Epoch, ExecutionAddress, NonSlashableMessage, PayloadAttestationMessage,
-    PayloadStatus, Proposal, PtcDuty, Root, Shape, SignatureBytes, Slot, UnixMillis,
-    ValidatorIndex,
+    PayloadStatus, Proposal, PtcDuty, Root, Shape, Slot, UnixMillis, ValidatorIndex,
+    ValidatorSignature,
 };
 
 use super::{BeaconNodeId, Chain, DutyCounts, Rejection};
@@ -71,7 +71,9 @@ impl Chain {
         let preset = &self.spec.preset;
         let shape = Shape::signed_envelope(self.spec.payload_fork_at(self.head));
         let envelope = shape.part(preset, signed, "message")?;
-        let signature = shape.part(preset, signed, "signature")?.array()?;
+        let signature =
+            ValidatorSignature::from_bytes(shape.part(preset, signed, "signature")?.bytes());
+        let signature = signature.ok_or(Rejection::Elsewhere("signature"))?;
         let slot = envelope.part(preset, "payload")?.part(preset, "slot_number")?.number()?;
         let slot = Slot::new(slot);
         if slot != self.head {
@@ -81,11 +83,8 @@ impl Chain {
 
         let proposal = self.join_with_block(node, slot, envelope.bytes(), blobs)?;
         let root = proposal.payload.ok_or(Rejection::Elsewhere("payload"))?.root;
-        self.check_non_slashable(
-            proposal.header.proposer_index,
-            NonSlashableMessage::Payload { slot, root },
-            &SignatureBytes::new(signature),
-        )?;
+        let message = NonSlashableMessage::Payload { slot, root };
+        self.check_message(proposal.header.proposer_index, slot, message, &signature)?;
 
         let is_late = now > self.spec.payload_due(slot) || self.is_displaced(node, &proposal);
         if !is_late && !self.payloads.lost.contains(&slot) {
@@ -213,7 +212,7 @@ impl Chain {
         {
             return None;
         }
-        Some(PtcDuty { pubkey: self.pubkey_of(validator_index)?, validator_index, slot })
+        Some(PtcDuty { pubkey: self.key_in(validator_index, epoch)?, validator_index, slot })
     }
 
     fn payload_attester(&self, slot: Slot) -> Option<ValidatorIndex> {
@@ -238,9 +237,9 @@ impl Chain {
     /// Accepts a payload attestation, or returns why it was rejected.
     pub fn submit_payload_attestation(
         &mut self,
-        message: &PayloadAttestationMessage,
+        message: &PayloadAttestationMessage<ValidatorSignature>,
     ) -> Result<(), Rejection> {
-        let PayloadAttestationMessage { validator_index: validator, data, signature } = *message;
+        let PayloadAttestationMessage { validator_index: validator, data, .. } = *message;
         let slot = data.slot;
 
         // As with sync committee messages, the previous slot is accepted because clocks differ.
@@ -253,11 +252,8 @@ impl Chain {
         if !self.branches().any(|branch| branch.slot_of(data.beacon_block_root) == Some(slot)) {
             return Err(Rejection::Elsewhere("block"));
         }
-        self.check_non_slashable(
-            validator,
-            NonSlashableMessage::PayloadAttestation(data),
-            &signature,
-        )?;
+        let status = NonSlashableMessage::PayloadAttestation(data);
+        self.check_message(validator, slot, status, &message.signature)?;
 
         self.payloads.attested.insert(slot);
         Ok(())

@@ -12,12 +12,12 @@ use hearth_duties::SignedDuty;
 use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, BlockHeader, CommitteeIndex,
     ContributionAndProof, Epoch, ExecutionAddress, ForkName, ForkSchedule, NonSlashableMessage,
-    Preset, Proposal, ProposerDuty, Root, SignatureBytes, SignedObject, SigningRoot, Slot,
-    SyncCommitteeMessage, SyncContribution, SyncDuty, UnixMillis, ValidatorIndex,
-    ValidatorRegistration, VoluntaryExit, Voters, is_aggregator, is_sync_aggregator,
+    Preset, Proposal, ProposerDuty, RandaoReveal, Root, SignatureBytes, SignedObject, SigningRoot,
+    Slot, SyncCommitteeMessage, SyncContribution, SyncDuty, UnixMillis, ValidatorIndex,
+    ValidatorRegistration, ValidatorSignature, VoluntaryExit, Voters, is_aggregator,
+    is_sync_aggregator,
 };
 
-use super::izar::bls_only;
 use super::{BeaconNodeId, Chain, Rejection, SlashableMessage};
 
 /// The committee length that duties report if the chain doesn't assign all duties. It's the longest
@@ -56,10 +56,10 @@ pub(super) struct Service {
     builder: Option<ExecutionAddress>,
     /// Latest registration of each validator with the builder.
     registered: BTreeMap<ValidatorIndex, ValidatorRegistration>,
-    /// Whether Heze's blocks differ from Hearth's draft.
-    outdates_draft: bool,
-    /// Slots with an accepted block.
-    proposals: BTreeSet<Slot>,
+    /// Whether blocks from Heze on differ from Hearth's drafts.
+    pub(super) outdates_draft: bool,
+    /// The signature of each accepted block.
+    proposals: BTreeMap<Slot, ValidatorSignature>,
     /// The slot and aggregator of each accepted aggregate.
     aggregates: BTreeSet<(Slot, ValidatorIndex)>,
     /// The block root and signature of each accepted sync committee message.
@@ -163,7 +163,8 @@ impl Chain {
         let validators: Vec<ValidatorIndex> = self.validators().collect();
         let has_sync_duties = self.has_sync_duties(self.spec.epoch_of(slot.next()));
         let members = if has_sync_duties { self.sync_duties(&validators) } else { Vec::new() };
-        let attesters = if self.service.enabled { self.committee(slot).len() } else { 0 };
+        let has_aggregates = self.service.enabled && !self.is_izar(slot);
+        let attesters = if has_aggregates { self.committee(slot).len() } else { 0 };
         let within = (slot, ValidatorIndex::new(0))..(slot.next(), ValidatorIndex::new(0));
         let from = |slot| (slot, ValidatorIndex::new(0), 0);
 
@@ -188,13 +189,16 @@ impl Chain {
 
         let proposes = self.proposer(slot).is_some();
         let proposes_on_gloas = proposes && self.spec.is_gloas(slot);
+        // Nobody knows the proposer of Izar's first slot before it begins.
+        let is_unforeseen = self.is_izar(slot) && !self.is_izar(slot.saturating_sub(1));
+        let has_preferences = self.preferences(slot).is_some();
 
         [
             (BLOCK, DutyCounts::single(proposes, self.has_proposal(slot))),
             ("aggregate", DutyCounts { due: aggregators, done: aggregates }),
             ("sync vote", DutyCounts { due: members.len(), done: self.sync_votes(slot).len() }),
             ("sync contribution", DutyCounts { due: contributors, done: contributed }),
-            (PREFERENCES, DutyCounts::single(proposes_on_gloas, self.preferences(slot).is_some())),
+            (PREFERENCES, DutyCounts::single(proposes_on_gloas && !is_unforeseen, has_preferences)),
             (ENVELOPE, DutyCounts::single(proposes_on_gloas, self.paid_in(slot).is_some())),
             ("payload attestation", self.payload_attestation_counts(slot)),
         ]
@@ -208,9 +212,10 @@ impl Chain {
         let turn = self
             .service
             .proposes_every
-            .filter(|every| slot.get().is_multiple_of((*every).max(1)) && !self.is_izar(slot))?;
+            .filter(|every| slot.get().is_multiple_of((*every).max(1)))?;
         let validator_index = ValidatorIndex::new((slot.get() / turn.max(1)).checked_rem(count)?);
-        Some(ProposerDuty { pubkey: self.pubkey_of(validator_index)?, validator_index, slot })
+        let pubkey = self.key_in(validator_index, self.spec.epoch_of(slot))?;
+        Some(ProposerDuty { pubkey, validator_index, slot })
     }
 
     /// The proposer of the block in `slot`. Blocks that the chain creates itself have the invalid
@@ -237,7 +242,7 @@ impl Chain {
     ) -> Result<(), Rejection> {
         let SignedObject { message, signature } = signed;
         let validator = self.index_of(&message.pubkey).ok_or(Rejection::Elsewhere("validator"))?;
-        self.check_non_slashable(
+        self.check_bls_message(
             validator,
             NonSlashableMessage::ValidatorRegistration(*message),
             signature,
@@ -255,7 +260,7 @@ impl Chain {
         self.service.registered.get(&validator).map(|registration| registration.fee_recipient)
     }
 
-    /// Gives Heze's blocks a layout that differs from Hearth's draft.
+    /// Gives blocks from Heze on a layout that differs from Hearth's drafts.
     #[must_use]
     pub const fn with_outdated_draft(mut self) -> Self {
         self.service.outdates_draft = true;
@@ -263,29 +268,24 @@ impl Chain {
     }
 
     /// Builds the block that beacon node `node` offers the proposer of `slot`, on top of the newest
-    /// block at or before `parent`. The RANDAO reveal must be valid. With `builders`, the builder's
-    /// block is used if there is a builder and the validator has registered with it.
+    /// block at or before `parent`. With `builders`, the builder's block is used if there is a
+    /// builder and the validator has registered with it.
     pub fn produce(
         &mut self,
         node: BeaconNodeId,
         slot: Slot,
         parent: Slot,
-        randao_reveal: &SignatureBytes,
+        randao_reveal: &RandaoReveal,
         builders: bool,
     ) -> Result<Proposal, Rejection> {
         let ProposerDuty { validator_index, .. } =
             self.proposer(slot).ok_or(Rejection::OutOfTime(slot))?;
-        let epoch = self.spec.epoch_of(slot);
-        self.check_non_slashable(
-            validator_index,
-            NonSlashableMessage::Randao { epoch },
-            randao_reveal,
-        )?;
+        self.check_reveal_in_request(validator_index, slot, randao_reveal)?;
 
         let registered = builders && self.service.registered.contains_key(&validator_index);
         let builder = if registered { self.service.builder } else { None };
         let paid = if self.spec.is_gloas(slot) {
-            self.preferences_at(node, slot).map(|preferences| preferences.fee_recipient)
+            self.fee_recipient_at(node, slot)
         } else {
             builder.or_else(|| self.nodes.get(&node)?.fee_recipients.get(&validator_index).copied())
         };
@@ -304,7 +304,7 @@ impl Chain {
         };
 
         let fork = self.spec.fork_at(slot).map_err(|_| Rejection::Elsewhere("fork"))?;
-        if fork == ForkName::Heze && self.service.outdates_draft {
+        if fork >= ForkName::Heze && self.service.outdates_draft {
             // The layout of the fork before stands in for one that Hearth doesn't know.
             let mut before = self.spec.clone();
             let supported = before.forks.forks().iter().filter(|it| it.name < fork);
@@ -313,7 +313,10 @@ impl Chain {
             return Ok(Proposal { fork, ..Proposal::minimal_gloas(&before, &header, paid)? });
         }
         if self.spec.is_gloas(slot) {
-            let minimal = Proposal::minimal_gloas(&self.spec, &header, paid)?;
+            let mut minimal = Proposal::minimal_gloas(&self.spec, &header, paid)?;
+            if self.is_izar(slot) {
+                minimal = minimal.with_randao_reveal(&self.spec, randao_reveal)?;
+            }
             return Ok(self.pad(node, minimal)?);
         }
         let bytes = Proposal::minimal_bytes(&self.spec, &header, paid, builder.is_some());
@@ -326,12 +329,12 @@ impl Chain {
     pub fn submit_block(
         &mut self,
         proposal: &Proposal,
-        signature: &SignatureBytes,
+        signature: &ValidatorSignature,
     ) -> Result<(), Rejection> {
         let BlockHeader { slot, proposer_index: validator, .. } = proposal.header;
         let block = SlashableMessage::block(&self.spec, &proposal.header)
             .ok_or(Rejection::Elsewhere("fork"))?;
-        self.check(validator, &SigningRoot::new(block.root), signature)?;
+        self.check_duty(validator, slot, SigningRoot::new(block.root), signature)?;
         self.detector.record(&self.spec, validator, block);
 
         if self.proposer(slot).map(|duty| duty.validator_index) != Some(validator) {
@@ -346,11 +349,14 @@ impl Chain {
             return Err(Rejection::Elsewhere("payload"));
         }
         proposal.check_body(&self.spec.preset)?;
+        if self.is_izar(slot) {
+            self.check_revealed(proposal, signature)?;
+        }
         if proposal.header.parent_root != self.root_at(slot.saturating_sub(1)) {
             return Err(Rejection::Elsewhere("parent"));
         }
 
-        self.service.proposals.insert(slot);
+        self.service.proposals.entry(slot).or_insert_with(|| signature.clone());
         if self.spec.is_gloas(slot) {
             self.payloads
                 .blocks
@@ -375,7 +381,12 @@ impl Chain {
 
     /// Whether the chain has accepted a validator's block in `slot`.
     pub fn has_proposal(&self, slot: Slot) -> bool {
-        self.service.proposals.contains(&slot)
+        self.service.proposals.contains_key(&slot)
+    }
+
+    /// The signature of that block.
+    pub fn block_signature(&self, slot: Slot) -> Option<ValidatorSignature> {
+        self.service.proposals.get(&slot).cloned()
     }
 
     /// Whether a validator is about to publish the block of the head slot: it's their turn, and the
@@ -416,7 +427,7 @@ impl Chain {
         Some(AggregatedAttestation {
             aggregation_bits: Voters::new(bytes_of(&bits)),
             data,
-            signature: aggregate_signatures(votes.iter().map(|vote| vote.signature))?,
+            signature: aggregate_signatures(votes.iter().filter_map(|vote| vote.signature.bls()))?,
             committee_bits: Voters::new(self.first_committee()),
         })
     }
@@ -437,12 +448,12 @@ impl Chain {
         let slot = message.aggregate.data.slot;
         let validator = message.aggregator_index;
         let root = message.root(&self.spec)?;
-        self.check_non_slashable(
+        self.check_bls_message(
             validator,
             NonSlashableMessage::AggregateAndProof { slot, root },
             signature,
         )?;
-        self.check_non_slashable(
+        self.check_bls_message(
             validator,
             NonSlashableMessage::SelectionProof { slot },
             &message.selection_proof,
@@ -462,7 +473,10 @@ impl Chain {
     // The sync committee.
 
     /// Whether the members have duties in an epoch. Those begin in the slot before it.
-    pub const fn has_sync_duties(&self, epoch: Epoch) -> bool {
+    pub fn has_sync_duties(&self, epoch: Epoch) -> bool {
+        if self.is_izar_epoch(epoch) {
+            return false;
+        }
         !self.service.has_mainnet_committees || epoch.get().is_multiple_of(SYNC_EPOCHS_ONE_IN)
     }
 
@@ -490,7 +504,7 @@ impl Chain {
         let SyncCommitteeMessage { slot, beacon_block_root, validator_index: validator, signature } =
             *vote;
         let signed = NonSlashableMessage::SyncCommitteeMessage { slot, beacon_block_root };
-        self.check_non_slashable(validator, signed, &signature)?;
+        self.check_bls_message(validator, signed, &signature)?;
         if self.sync_duties(&[validator]).is_empty() {
             return Err(Rejection::NotAMember(validator));
         }
@@ -567,13 +581,13 @@ impl Chain {
         let subcommittee_index = contribution.subcommittee_index;
 
         let root = message.root(&self.spec.preset)?;
-        self.check_non_slashable(
+        self.check_bls_message(
             *validator,
             NonSlashableMessage::ContributionAndProof { slot, root },
             signature,
         )?;
         let selected = NonSlashableMessage::SyncCommitteeSelection { slot, subcommittee_index };
-        self.check_non_slashable(*validator, selected, selection_proof)?;
+        self.check_bls_message(*validator, selected, selection_proof)?;
 
         let size = self.spec.preset.sync_subcommittee_size();
         let duties = self.sync_duties(&[*validator]);
@@ -600,7 +614,7 @@ impl Chain {
         let SignedObject { message: VoluntaryExit { epoch, validator_index }, signature } = signed;
         let epoch = *epoch;
         let validator_index = *validator_index;
-        self.check_non_slashable(
+        self.check_bls_message(
             validator_index,
             NonSlashableMessage::VoluntaryExit { epoch, validator_index },
             signature,
@@ -647,10 +661,10 @@ impl Chain {
     ) -> Result<(), Rejection> {
         let outcomes: Vec<Result<(), Rejection>> = match finished {
             SignedDuty::Attestations(all) => {
-                all.iter().map(|one| self.submit_at(node, bls_only(one.bls())?)).collect()
+                all.into_iter().map(|one| self.submit_at(node, one)).collect()
             }
             SignedDuty::Block(proposal, signature) => {
-                vec![self.publish_block(&proposal, &bls_only(signature.bls())?, now)]
+                vec![self.publish_block(&proposal, &signature, now)]
             }
             SignedDuty::Aggregates(all) => {
                 all.iter().map(|one| self.submit_aggregate(one)).collect()
@@ -667,26 +681,14 @@ impl Chain {
                     proposal.signed_payload(&signature).ok_or(Rejection::Elsewhere("payload"))?;
                 vec![self.submit_envelope(node, &envelope.bytes, envelope.with_blobs, now)]
             }
-            SignedDuty::PayloadAttestations(all) => all
-                .iter()
-                .map(|one| self.submit_payload_attestation(&bls_only(one.bls())?))
-                .collect(),
+            SignedDuty::PayloadAttestations(all) => {
+                all.iter().map(|one| self.submit_payload_attestation(one)).collect()
+            }
             SignedDuty::Preferences(signed) => {
-                vec![self.submit_preferences(node, &bls_only(signed.bls())?)]
+                vec![self.receive_preferences(node, &signed)]
             }
         };
         outcomes.into_iter().collect()
-    }
-
-    /// Verifies a validator's signature over a message that can't be slashed.
-    pub(super) fn check_non_slashable(
-        &self,
-        validator: ValidatorIndex,
-        message: NonSlashableMessage,
-        signature: &SignatureBytes,
-    ) -> Result<(), Rejection> {
-        let root = message.signing_root(&self.spec).map_err(|_| Rejection::Elsewhere("fork"))?;
-        self.check(validator, &root, signature)
     }
 }
 

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_types::{
     AttestationData, BlockHeader, ChainSpec, Checkpoint, Epoch, Slot, ValidatorIndex,
+    ValidatorSignature,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -106,10 +107,31 @@ impl SlashableMessage {
 #[derive(Debug, Default)]
 pub(super) struct SlashingDetector {
     known: BTreeMap<ValidatorIndex, BTreeSet<SlashableMessage>>,
+    /// The first signature from each leaf, and the epoch of its duty.
+    leaves: BTreeMap<(ValidatorIndex, u32), (Epoch, ValidatorSignature)>,
     pub(super) pairs: Vec<SlashablePair>,
 }
 
 impl SlashingDetector {
+    /// Records a valid signature from Izar on. A leaf has only one for each message and randomizer,
+    /// so any other from the same leaf opens it twice.
+    pub(super) fn record_leaf(
+        &mut self,
+        validator: ValidatorIndex,
+        epoch: Epoch,
+        signature: &ValidatorSignature,
+    ) {
+        let Some(leaf) = signature.leaf() else { return };
+        let (first_epoch, first) =
+            self.leaves.entry((validator, leaf)).or_insert_with(|| (epoch, signature.clone()));
+
+        let targets = (*first_epoch, epoch);
+        let pair = SlashablePair { validator, targets, rule: "leaf opened twice" };
+        if first != signature && !self.pairs.contains(&pair) {
+            self.pairs.push(pair);
+        }
+    }
+
     /// Records a message that a validator has signed, or whose signature others could assemble, and
     /// checks it against the validator's earlier messages.
     pub(super) fn record(

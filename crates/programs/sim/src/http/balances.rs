@@ -263,7 +263,8 @@ impl Ledger {
                 spec.first_slot(rewarded)..=spec.first_slot(rewarded.next()).saturating_sub(1);
             for (validator, _) in stakes.iter().filter(|(_, stake)| stake.active_from <= rewarded) {
                 let known = self.state.validators.get(validator);
-                if known.is_some_and(|it| it.exit_epoch <= rewarded) {
+                let has_exited = known.is_some_and(|it| it.exit_epoch <= rewarded);
+                if has_exited || !chain.is_drawn(*validator, rewarded) {
                     continue;
                 }
 
@@ -271,7 +272,9 @@ impl Ledger {
                     known.map_or(Gwei::new(ACTIVATION_BALANCE_GWEI), |it| it.effective_balance);
                 let votes = chain.inclusions(*validator, slots.clone());
                 let attested = votes.iter().any(|vote| vote.included_in.is_some());
-                self.earn(*validator, rates.attestation(stake, attested).total());
+                let scale = chain.epochs_per_attestation(*validator, rewarded).cast_signed();
+                let reward = rates.attestation(stake, attested).total();
+                self.earn(*validator, reward.saturating_mul(scale));
             }
         }
 
@@ -381,8 +384,11 @@ impl Ledger {
         let spec = chain.spec();
         let Some(fork) = chain.izar() else { return };
         let finalized = final_slot(spec, spec.first_slot(fork));
+        let without_transaction = chain.izar_key(index).map(|record| (record.to_bytes(), 0));
         let registration = self.state.final_registration(index, finalized);
-        validator.upgrade_to_izar(registration, fork, &self.state.constants);
+        let registered =
+            registration.map(|it| (it.pq_data, it.sweep_threshold)).or(without_transaction);
+        validator.upgrade_to_izar(registered, fork, &self.state.constants);
     }
 
     /// Rebuilds the validator records in `self.state`.

@@ -6,14 +6,13 @@ use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use hearth_types::{
-    Epoch, PayloadAttestationMessage, ProposerPreferences, SignatureBytes, SignedObject, Slot,
-    ValidatorIndex,
-};
+use hearth_types::{Epoch, RandaoReveal, Slot, ValidatorIndex};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{SharedChain, SlotQuery, data, outcome, refuse};
+use super::izar::duties_json;
+use super::submissions::{refuse_other_fork, submit_each};
+use super::{SharedChain, SlotQuery, data, refuse};
 use crate::chain::Chain;
 
 pub(super) fn router() -> Router<SharedChain> {
@@ -27,22 +26,10 @@ pub(super) fn router() -> Router<SharedChain> {
         .route("/eth/v1/beacon/pool/payload_attestations", post(submit_payload_attestations))
 }
 
-/// Refuses a request whose `Eth-Consensus-Version` names another fork than that of its `slots`.
-fn refuse_other_fork(
-    chain: &Chain,
-    headers: &HeaderMap,
-    slots: impl IntoIterator<Item = Slot>,
-) -> Option<Response> {
-    let named = headers.get("eth-consensus-version")?;
-    let is_other = |slot| named != chain.spec().payload_fork_at(slot).as_str();
-    let reason = "header Eth-Consensus-Version names another fork";
-    slots.into_iter().any(is_other).then(|| refuse(StatusCode::BAD_REQUEST, reason))
-}
-
 async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -> Response {
     let chain = chain.lock();
     let body = json!({
-        "data": chain.proposers(epoch),
+        "data": duties_json(&chain.proposers(epoch)),
         "dependent_root": chain.dependent_root(epoch),
         "execution_optimistic": false,
     });
@@ -52,19 +39,16 @@ async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -
 async fn submit_preferences(
     State(shared): State<SharedChain>,
     headers: HeaderMap,
-    Json(preferences): Json<Vec<SignedObject<ProposerPreferences>>>,
+    body: Bytes,
 ) -> Response {
-    let mut chain = shared.lock();
-    let slots = preferences.iter().map(|signed| signed.message.proposal_slot);
-    if let Some(refusal) = refuse_other_fork(&chain, &headers, slots) {
-        return refusal;
-    }
-    outcome(preferences.iter().map(|signed| chain.submit_preferences(shared.node, signed)))
+    submit_each(&mut shared.lock(), &headers, &body, |chain, signed| {
+        chain.receive_preferences(shared.node, &signed)
+    })
 }
 
 #[derive(Deserialize)]
 struct BlockQuery {
-    randao_reveal: SignatureBytes,
+    randao_reveal: RandaoReveal,
 }
 
 /// Returns a block with its payload. No builder bids on this chain, so the list of builders in the
@@ -123,7 +107,7 @@ async fn payload_duties(
 ) -> Response {
     let chain = chain.lock();
     match chain.check_payload_committees_exist() {
-        Ok(()) => data(json!(chain.payload_duties(epoch, &asked))),
+        Ok(()) => data(duties_json(&chain.payload_duties(epoch, &asked))),
         Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),
     }
 }
@@ -142,12 +126,9 @@ async fn payload_status(
 async fn submit_payload_attestations(
     State(chain): State<SharedChain>,
     headers: HeaderMap,
-    Json(messages): Json<Vec<PayloadAttestationMessage>>,
+    body: Bytes,
 ) -> Response {
-    let mut chain = chain.lock();
-    let slots = messages.iter().map(|message| message.data.slot);
-    if let Some(refusal) = refuse_other_fork(&chain, &headers, slots) {
-        return refusal;
-    }
-    outcome(messages.iter().map(|message| chain.submit_payload_attestation(message)))
+    submit_each(&mut chain.lock(), &headers, &body, |chain, message| {
+        chain.submit_payload_attestation(&message)
+    })
 }

@@ -17,12 +17,15 @@ use hearth_types::{
     ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot,
     ValidatorPubkey,
 };
+use hearth_xmss::KeyRecord;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::deposits::final_slot;
 use super::execution::chain_id;
 use super::practice::call_in;
 use super::{Behavior, SharedChain, data, refuse};
+use crate::chain::Chain;
 use crate::requests::izar::RegistrationRequest;
 pub use crate::requests::izar::{IzarKey, Registration};
 
@@ -73,6 +76,22 @@ impl SharedChain {
     pub fn registrations(&self) -> Vec<Registration> {
         let head = self.lock().head();
         self.balances.with_state(|state| state.registrations_at(head))
+    }
+
+    /// From the fork on, lets the validators that have registered in time sign with their new keys.
+    pub(super) fn adopt_registered_keys(&self, chain: &mut Chain) {
+        let Some(izar) = chain.izar() else { return };
+        if !chain.is_izar(chain.head()) {
+            return;
+        }
+
+        let finalized = final_slot(chain.spec(), chain.spec().first_slot(izar));
+        for index in chain.validators() {
+            let last = self.balances.with_state(|state| state.final_registration(index, finalized));
+            if let Some(registration) = last {
+                chain.register_izar_key(index, KeyRecord::from_bytes(&registration.pq_data));
+            }
+        }
     }
 
     fn with_registry<T>(&self, work: impl FnOnce(&mut Registry) -> T) -> Option<T> {
@@ -177,6 +196,18 @@ async fn whole_state(State(shared): State<SharedChain>, Path(id): Path<String>) 
     ([("eth-consensus-version", version)], Json(body)).into_response()
 }
 
+/// A list of duties as in the beacon API, where a key of Izar has no leading zeros.
+pub(super) fn duties_json(duties: &[impl Serialize]) -> Value {
+    let mut list = json!(duties);
+    for key in list.as_array_mut().into_iter().flatten().filter_map(|it| it.get_mut("pubkey")) {
+        let padded = key.as_str().and_then(|text| text.parse::<ValidatorPubkey>().ok());
+        if let Some(unpadded) = padded.and_then(|padded| padded.as_izar_key()) {
+            *key = json!(unpadded);
+        }
+    }
+    list
+}
+
 /// Prysm's error for a getter that Izar's types don't have.
 pub(super) fn unsupported(part: &str) -> Response {
     let message = format!("{part} is not supported for izar: unsupported getter");
@@ -199,6 +230,7 @@ fn changed_response(shared: &SharedChain, path: &str) -> Option<Response> {
     let izar = shared.lock().izar()?;
     let head = shared.own_head();
     let has_forked = shared.lock().is_izar(head);
+    let has_orbit = shared.conduct.has(Behavior::HasOrbit) || shared.lock().has_orbit();
     let is_izar = |epoch: &str| epoch.parse().is_ok_and(|epoch: Epoch| epoch >= izar);
 
     Some(match Vec::from_iter(path.split('/').skip(3)).as_slice() {
@@ -224,9 +256,7 @@ fn changed_response(shared: &SharedChain, path: &str) -> Option<Response> {
         ["beacon", "blocks", _, "attestations"] => unsupported("Attestation"),
         ["beacon", "rewards", "blocks" | "sync_committee", _]
         | ["beacon", "states", _, "sync_committees"] => unsupported("SyncAggregate"),
-        ["beacon", "rewards", "attestations", epoch]
-            if is_izar(epoch) && shared.conduct.has(Behavior::HasOrbit) =>
-        {
+        ["beacon", "rewards", "attestations", epoch] if is_izar(epoch) && has_orbit => {
             refuse(StatusCode::INTERNAL_SERVER_ERROR, "Could not get attestation rewards")
         }
         _ => return None,

@@ -16,6 +16,7 @@ use hearth_types::{
 use serde::Deserialize;
 use serde_json::json;
 
+use super::izar::duties_json;
 use super::{Behavior, SharedChain, data, outcome, refuse};
 use crate::chain::Rejection;
 
@@ -84,7 +85,7 @@ async fn subscribe_members(
 
 async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -> Response {
     let duties = chain.lock().proposers(epoch);
-    data(json!(duties))
+    data(duties_json(&duties))
 }
 
 #[derive(Deserialize)]
@@ -103,7 +104,7 @@ async fn produce(
         return refuse(StatusCode::BAD_REQUEST, "this endpoint has no blocks from Gloas on");
     }
 
-    match chain.produce(slot, &randao_reveal, builder_boost_factor > 0) {
+    match chain.produce(slot, &randao_reveal.into(), builder_boost_factor > 0) {
         Ok(Proposal { fork, blinded, bytes, .. }) => (
             [
                 ("content-type", "application/octet-stream"),
@@ -146,10 +147,15 @@ async fn publish(
         return refuse(StatusCode::BAD_REQUEST, "header Eth-Consensus-Version is missing");
     };
 
-    // From Gloas on, every block is published without its payload.
-    let blinded = blinded || fork >= ForkName::Gloas;
     let spec = shared.lock().spec().clone();
-    let (proposal, signature) = match Proposal::read_signed(&spec, fork, blinded, body) {
+    // From Gloas on, every block is published without its payload.
+    let signed = if fork >= ForkName::Gloas {
+        Proposal::read_published(&spec, fork, body)
+    } else {
+        let signed = Proposal::read_signed(&spec, fork, blinded, body);
+        signed.map(|(proposal, signature)| (proposal, signature.into()))
+    };
+    let (proposal, signature) = match signed {
         Ok(signed) => signed,
         Err(misshapen) => {
             return refuse(StatusCode::BAD_REQUEST, &Rejection::from(misshapen).to_string());

@@ -89,11 +89,11 @@ impl Validator {
         record
     }
 
-    /// Gives the validator its registered key, or exits it at `fork`. Only the first call has an
-    /// effect.
+    /// Gives the validator its registered `pq_data` and sweep threshold, or exits it at `fork`. Only
+    /// the first call has an effect.
     pub(crate) fn upgrade_to_izar(
         &mut self,
-        registration: Option<Registration>,
+        registered: Option<([u8; 80], u16)>,
         fork: Epoch,
         constants: &Constants,
     ) {
@@ -107,7 +107,7 @@ impl Validator {
             vrf_root: [0; 40],
             max_effective_balance: self.max_effective_balance(),
         };
-        if let Some(Registration { pq_data, sweep_threshold, .. }) = registration {
+        if let Some((pq_data, sweep_threshold)) = registered {
             key.version = REGISTERED;
             key.pubkey.copy_from_slice(&pq_data[..40]);
             key.vrf_root.copy_from_slice(&pq_data[40..]);

@@ -4,7 +4,7 @@ use hearth_types::{ContractCall, GWEI_PER_ETH, Gwei, Root, ScheduledFork, Valida
 use hearth_xmss::testing::TestKey;
 
 use super::*;
-use crate::chain::Chain;
+use crate::chain::izar_tests::{chain_at, vote};
 use crate::http::deposits::{DEFAULT_CREDENTIALS, Refund};
 use crate::http::execution::CHAIN_ID;
 use crate::http::practice::WALLET;
@@ -92,6 +92,9 @@ fn only_the_last_write_counts_and_only_if_it_is_finalized_at_the_fork() {
     let writes = shared.registrations().into_iter();
     let writes = writes.map(|it| (it.validator_index.get(), it.pq_data[0], it.slot.get()));
     assert_eq!(Vec::from_iter(writes), [(0, 1, 5), (1, 7, 11), (5, 5, 10), (6, 6, 11)]);
+
+    let has_duty = |index| shared.lock().duty(ValidatorIndex::new(index), IZAR).is_some();
+    assert_eq!(Vec::from_iter((0..7).filter(|index| has_duty(*index))), [0, 5]);
 
     let version =
         |index| shared.validator(ValidatorIndex::new(index)).unwrap().izar.unwrap().version;
@@ -204,6 +207,41 @@ async fn beacon_api_responds_as_the_recorded_prysm() {
             assert_eq!(ours.pointer(field), real.pointer(field), "{label}");
         }
     }
+}
+
+#[tokio::test]
+async fn attestation_is_taken_in_both_encodings_and_shown_with_its_signature() {
+    use crate::http::{attester_duties, block, submit};
+
+    let (chain, key) = chain_at(Slot::new(4));
+    let attestation = vote(&chain, &key, 9);
+    let shared = SharedChain::new(chain);
+
+    let asked = Json(vec![ValidatorIndex::new(0)]);
+    let duties =
+        read(attester_duties(State(shared.clone()), Path(Epoch::new(2)), asked).await).await;
+    assert_eq!(duties.1[0]["pubkey"], json!(key.record().key));
+
+    let in_json = serde_json::to_vec(&[&attestation]).unwrap();
+    for (kind, version, body, status) in [
+        ("application/octet-stream", "heze", attestation.to_ssz(), 400),
+        ("application/octet-stream", "izar", attestation.to_ssz()[1..].to_vec(), 400),
+        ("application/octet-stream", "izar", attestation.to_ssz(), 200),
+        ("application/json", "izar", in_json, 200),
+    ] {
+        let mut headers = axum::http::HeaderMap::new();
+        headers.insert("content-type", kind.parse().unwrap());
+        headers.insert("eth-consensus-version", version.parse().unwrap());
+        let response = submit(State(shared.clone()), headers, body.into()).await;
+        assert_eq!(response.status(), status, "{kind}, {version}");
+    }
+
+    shared.advance_to(Slot::new(5));
+    let shown = read(block(State(shared), Path("5".into())).await).await.1;
+    assert_eq!(
+        shown["message"]["body"]["attestations"][0]["signature"],
+        json!([attestation.signature])
+    );
 }
 
 #[test]
