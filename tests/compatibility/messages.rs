@@ -176,7 +176,7 @@ fn attestations() -> AgreedValue {
 /// A draft that may be sent.
 pub(crate) fn checked(draft: ConsensusDraft) -> CheckedDraft {
     let mut guard = ConsensusGuard::default();
-    guard.check(draft).unwrap()
+    guard.check(&hearth_testkit::chain_spec(hearth_types::ForkName::Fulu, 32), draft).unwrap()
 }
 
 /// The votes of operators 1 to 3, each as a message of its own.

@@ -322,8 +322,10 @@ fn confined_signer_takes_a_split_from_the_dealers_process_and_keeps_it() {
         std::fs::read(path(&format!("state/records/{}-1.leaves", "01".repeat(32))))
             .expect("a counter")
     };
-    let (before, trial) =
-        (counter(), Round1 { split, task: SplitTask::Trial, now: UnixMillis::new(0) });
+    let (before, trial) = (
+        counter(),
+        Round1 { split, task: SplitTask::Trial, now: UnixMillis::new(0), decision: None },
+    );
     let parts = signer.call(trial.clone()).expect("its parts");
     assert!(parts.0.len() == 60 && counter() > before);
 

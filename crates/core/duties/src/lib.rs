@@ -30,6 +30,7 @@ mod duty_message;
 mod equivocation_proof;
 mod failure_code;
 mod fee_rules;
+mod izar_key;
 mod leader_mismatch;
 mod preference_conflicts;
 mod proposal_terms;
@@ -51,6 +52,7 @@ pub use fee_rules::{
     with_gas_limit,
 };
 pub use hearth_qbft::Round;
+pub use izar_key::{IzarKey, IzarKeys};
 pub use leader_mismatch::LeaderMismatchPolicy;
 pub use preference_conflicts::PreferenceConflicts;
 pub use proposal_terms::ProposalTerms;

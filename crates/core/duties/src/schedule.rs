@@ -3,7 +3,10 @@
 //!
 //! Duties are fetched for a whole epoch at a time, in four lists: attesters, sync committee
 //! members, proposers and, from the Gloas fork on, payload attesters. Validators are identified by
-//! their *group public key*, which is the validator's public key as the chain knows it.
+//! their *group public key*, which is the validator's BLS key.
+//!
+//! After Izar the chain knows another key, and there are no sync committees. A duty then only counts
+//! if it has the index and the key of an [`IzarKey`] for its epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +15,7 @@ use hearth_types::{
     ValidatorPubkey,
 };
 
-use crate::{BeaconRequest, BeaconResponse, ValidatorRecord};
+use crate::{BeaconRequest, BeaconResponse, IzarKey, IzarKeys, ValidatorRecord};
 
 /// Attesters of one slot, by group public key.
 pub type SlotAttesters = BTreeMap<ValidatorPubkey, AttesterDuty>;
@@ -45,6 +48,9 @@ pub struct Schedule {
     /// the chain only assigns duties to active ones anyway, and this way we learn of a new
     /// validator's first duty in time even if its reported status lags.
     validator_indexes: BTreeMap<ValidatorPubkey, ValidatorIndex>,
+    izar_keys: IzarKeys,
+    /// The epoch of the current slot.
+    epoch: Epoch,
     /// Our active validators, each with its exit epoch if it has one.
     active_exit_epochs: BTreeMap<ValidatorPubkey, Option<Epoch>>,
     /// The epoch in which we last received the validators' indexes and states.
@@ -80,6 +86,7 @@ impl Schedule {
     ) -> Vec<BeaconRequest> {
         let epoch = spec.epoch_of(slot);
         self.forget_before(spec, epoch.saturating_sub(EPOCHS_KEPT - 1));
+        self.epoch = epoch;
         self.requested_this_slot.clear();
         self.is_waiting_for_proposal = self.proposer(slot).is_some();
 
@@ -89,6 +96,11 @@ impl Schedule {
             self.received_lists.remove(&(epoch, DutyList::Proposers));
             requests
                 .push(BeaconRequest::Validators { pubkeys: validators.keys().copied().collect() });
+        }
+
+        // After Izar, a list without our validators may be right, so it's only confirmed once.
+        if slot == spec.first_slot(epoch) && spec.is_izar(slot) {
+            self.received_lists.remove(&(epoch, DutyList::Attesters));
         }
 
         // Prysm can list the wrong proposers for the next epoch while it imports this one's first
@@ -161,6 +173,7 @@ impl Schedule {
         let scheduled: BTreeSet<_> = self.attesters.values().flat_map(BTreeMap::keys).collect();
         let unscheduled = ours().filter(|record| !scheduled.contains(&record.pubkey));
         indexes.extend(unscheduled.map(|record| (record.pubkey, record.index)));
+        indexes.extend(self.izar_keys.iter().map(|key| (key.validator, key.index)));
         for slashed in ours().filter(|record| record.slashed) {
             indexes.remove(&slashed.pubkey);
         }
@@ -176,6 +189,74 @@ impl Schedule {
         let mut requests = self.request_missing(spec, epoch, &DutyList::ALL);
         requests.extend(self.request_next_proposers(spec, epoch));
         requests
+    }
+
+    /// Sets the keys for Izar, and returns the duty requests that they make possible.
+    pub fn set_izar_keys(&mut self, spec: &ChainSpec, keys: IzarKeys) -> Vec<BeaconRequest> {
+        if keys == self.izar_keys {
+            return Vec::new();
+        }
+
+        // The chain can no longer tell a node without stored indexes which validators are ours.
+        self.validator_indexes.extend(keys.iter().map(|key| (key.validator, key.index)));
+        self.izar_keys = keys;
+        self.refetch_validators();
+
+        let is_before_izar = |(epoch, _): &(Epoch, DutyList)| spec.has_bls_duties_in(*epoch);
+        self.received_lists.retain(is_before_izar);
+        self.requested_this_slot.retain(is_before_izar);
+        if spec.has_bls_duties_in(self.epoch) {
+            return Vec::new();
+        }
+        self.request_missing(spec, self.epoch, &DutyList::ALL)
+    }
+
+    /// The key that a validator signs with in an epoch from Izar on.
+    pub fn izar_key(&self, validator: &ValidatorPubkey, epoch: Epoch) -> Option<&IzarKey> {
+        self.izar_keys_in(epoch).find(|key| key.validator == *validator)
+    }
+
+    fn izar_keys_in(&self, epoch: Epoch) -> impl Iterator<Item = &IzarKey> {
+        self.izar_keys.iter().filter(move |key| key.epochs.contains(&epoch))
+    }
+
+    /// Whether any of our validators has a key to sign with in `epoch`.
+    pub fn can_sign_in(&self, spec: &ChainSpec, epoch: Epoch) -> bool {
+        spec.has_bls_duties_in(epoch)
+            || (spec.has_duties_in(epoch) && self.izar_keys_in(epoch).next().is_some())
+    }
+
+    /// The group public key of the validator that a duty of `epoch` names, if it's one of ours.
+    fn own_validator(
+        &self,
+        spec: &ChainSpec,
+        epoch: Epoch,
+        key_on_chain: ValidatorPubkey,
+        index: ValidatorIndex,
+    ) -> Option<ValidatorPubkey> {
+        let mut validator = key_on_chain;
+        if !spec.has_bls_duties_in(epoch) {
+            let mut keys = self.izar_keys_in(epoch);
+            validator = keys.find(|ours| ours.key.request_key() == key_on_chain)?.validator;
+        }
+
+        if self.index_of(&validator) == Some(index) { Some(validator) } else { None }
+    }
+
+    /// The duties of our validators in `epoch`, under their group public keys.
+    fn own_duties(
+        &self,
+        spec: &ChainSpec,
+        epoch: Epoch,
+        duties: &[ProposerDuty],
+    ) -> Vec<ProposerDuty> {
+        let in_epoch = duties.iter().filter(|duty| spec.epoch_of(duty.slot) == epoch);
+        in_epoch
+            .filter_map(|duty| {
+                let pubkey = self.own_validator(spec, epoch, duty.pubkey, duty.validator_index)?;
+                Some(ProposerDuty { pubkey, ..*duty })
+            })
+            .collect()
     }
 
     /// Switches to a new set of validators. The duties that we have don't cover a new validator, so
@@ -225,25 +306,27 @@ impl Schedule {
             .copied()
             .collect();
         for duty in duties {
-            let is_ours = self.validator_indexes.get(&duty.pubkey) == Some(&duty.validator_index);
-            if !is_ours || !epoch_slots.contains(&duty.slot) {
+            let Some(pubkey) = self.own_validator(spec, epoch, duty.pubkey, duty.validator_index)
+            else {
                 continue;
-            }
+            };
 
-            let is_first_duty = scheduled.insert(duty.pubkey);
+            let is_first_duty = epoch_slots.contains(&duty.slot) && scheduled.insert(pubkey);
             if is_first_duty {
-                self.attesters.entry(duty.slot).or_default().insert(duty.pubkey, *duty);
+                let duty = AttesterDuty { pubkey, ..*duty };
+                self.attesters.entry(duty.slot).or_default().insert(pubkey, duty);
             }
         }
+
         self.received_lists.insert((epoch, DutyList::Attesters));
 
-        // Every active validator attests once per epoch, so an incomplete response is requested
-        // again.
+        // Before Izar, every active validator attests once per epoch, so an incomplete response is
+        // requested again.
         let is_incomplete = self.active_exit_epochs.iter().any(|(validator, exit_epoch)| {
             let must_attest = exit_epoch.is_none_or(|exit_epoch| epoch < exit_epoch);
             must_attest && !scheduled.contains(validator)
         });
-        if is_incomplete {
+        if is_incomplete && spec.has_bls_duties_in(epoch) {
             self.incomplete_attester_epochs.insert(epoch);
         } else {
             self.incomplete_attester_epochs.remove(&epoch);
@@ -263,11 +346,8 @@ impl Schedule {
     /// Replaces the proposers of an epoch. Ignores unknown validators and other epochs.
     fn update_proposers(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[ProposerDuty]) {
         self.proposers.retain(|slot, _| spec.epoch_of(*slot) != epoch);
-        let ours = duties.iter().filter(|duty| {
-            self.validator_indexes.get(&duty.pubkey) == Some(&duty.validator_index)
-                && spec.epoch_of(duty.slot) == epoch
-        });
-        self.proposers.extend(ours.map(|duty| (duty.slot, *duty)));
+        let ours = self.own_duties(spec, epoch, duties);
+        self.proposers.extend(ours.into_iter().map(|duty| (duty.slot, duty)));
         self.received_lists.insert((epoch, DutyList::Proposers));
     }
 
@@ -287,16 +367,10 @@ impl Schedule {
     /// epochs.
     fn update_payload_duties(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[PtcDuty]) {
         self.payload_attesters_by_slot.retain(|slot, _| spec.epoch_of(*slot) != epoch);
-        for PtcDuty { pubkey, validator_index, slot } in duties {
-            if self.validator_indexes.get(pubkey) == Some(validator_index)
-                && spec.epoch_of(*slot) == epoch
-            {
-                self.payload_attesters_by_slot
-                    .entry(*slot)
-                    .or_default()
-                    .insert(*pubkey, *validator_index);
-            }
+        for PtcDuty { pubkey, validator_index, slot } in self.own_duties(spec, epoch, duties) {
+            self.payload_attesters_by_slot.entry(slot).or_default().insert(pubkey, validator_index);
         }
+
         self.received_lists.insert((epoch, DutyList::PayloadAttesters));
     }
 
@@ -366,13 +440,20 @@ impl Schedule {
         epoch: Epoch,
         lists: &[DutyList],
     ) -> Vec<BeaconRequest> {
-        if self.validator_indexes.is_empty() || !spec.has_duties_in(epoch) {
+        // Izar draws its first duties at the fork itself.
+        let is_drawn = spec.has_bls_duties_in(epoch) || !spec.has_bls_duties_in(self.epoch);
+        if self.validator_indexes.is_empty() || !self.can_sign_in(spec, epoch) || !is_drawn {
             return Vec::new();
         }
 
         let mut requests = Vec::new();
         for &list in lists {
-            if list == DutyList::PayloadAttesters && !spec.is_gloas(spec.first_slot(epoch)) {
+            let exists = match list {
+                DutyList::Attesters | DutyList::Proposers => true,
+                DutyList::SyncMembers => spec.has_bls_duties_in(epoch),
+                DutyList::PayloadAttesters => spec.is_gloas(spec.first_slot(epoch)),
+            };
+            if !exists {
                 continue;
             }
 
@@ -421,3 +502,6 @@ impl Schedule {
 pub fn was_online_for_proofs(since: Epoch, epoch: Epoch) -> bool {
     epoch > since.saturating_add(1)
 }
+
+#[cfg(test)]
+mod izar_tests;

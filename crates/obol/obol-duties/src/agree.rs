@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use hearth_duties::{Equivocation, Proof};
 use hearth_qbft::{Config, Input, Message, Output, Qbft, Round, Timer, Vote};
-use hearth_types::{Duty, DutyKind, OperatorIndex};
+use hearth_types::{ChainSpec, Duty, DutyKind, OperatorIndex};
 
 use crate::equivocation::EquivocationDetector;
 use crate::values::Values;
@@ -23,16 +23,17 @@ const MAX_EARLY_PER_PEER: usize = 24;
 /// ROUND-CHANGE.
 const ALL_HEARD_BY_ROUND: u64 = 3;
 
-/// Whether the operators must reach consensus on this kind of duty's message before they sign it.
-pub(crate) const fn needs_consensus(kind: DutyKind) -> bool {
-    matches!(
-        kind,
+/// Whether the operators must reach consensus on this duty's message before they sign it.
+pub(crate) fn needs_consensus(spec: &ChainSpec, duty: Duty) -> bool {
+    match duty.kind {
         DutyKind::Proposer
-            | DutyKind::Attester
-            | DutyKind::Aggregator
-            | DutyKind::SyncContribution
-            | DutyKind::PayloadAttestation
-    )
+        | DutyKind::Attester
+        | DutyKind::Aggregator
+        | DutyKind::SyncContribution
+        | DutyKind::PayloadAttestation => true,
+        DutyKind::ProposerPreferences => spec.is_izar(duty.slot),
+        _ => false,
+    }
 }
 
 /// Whether this kind of duty aggregates messages, so that its data only exists once an earlier duty

@@ -131,12 +131,12 @@ pub(crate) struct Collection {
 
 /// A verified group signature and its message.
 #[derive(Clone, Debug)]
-pub(crate) struct GroupSignature {
+pub(crate) struct GroupSignature<S = SignatureBytes> {
     pub(crate) member: DutyMember,
     /// The message as its first signer sent it. Fields that the signature doesn't cover may be
     /// wrong.
     pub(crate) message: DutyMessage,
-    pub(crate) signature: SignatureBytes,
+    pub(crate) signature: S,
 }
 
 /// Result of a combination.

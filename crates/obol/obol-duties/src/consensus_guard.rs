@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_qbft::{MessageKind, Round, Vote};
-use hearth_types::{Duty, OperatorIndex, Slot};
+use hearth_types::{ChainSpec, Duty, OperatorIndex, Slot};
 use thiserror::Error;
 
 use crate::{ConsensusDraft, ConsensusMessage, Digest};
@@ -102,13 +102,17 @@ impl ConsensusGuard {
     /// quotes a decision, so it's always allowed.
     ///
     /// Errors: [`SendDenied`].
-    pub fn check(&mut self, draft: ConsensusDraft) -> Result<CheckedDraft, SendDenied> {
+    pub fn check(
+        &mut self,
+        spec: &ChainSpec,
+        draft: ConsensusDraft,
+    ) -> Result<CheckedDraft, SendDenied> {
         let duty = draft.duty;
         let vote = draft.draft.vote;
         if vote.kind == MessageKind::Decided {
             return Ok(CheckedDraft(draft));
         }
-        if self.may_have_voted_before_start(duty.slot) {
+        if self.may_have_voted_before_start(spec, duty) {
             return Err(SendDenied(duty));
         }
 
@@ -122,9 +126,14 @@ impl ConsensusGuard {
     /// Whether a verified message contains a vote that was signed with our key but that this node
     /// didn't send, which means that a duplicate node is using the key. Ignores slots in which an
     /// earlier run may have voted, and slots whose votes we no longer remember.
-    pub fn shows_duplicate_key(&self, me: OperatorIndex, message: &ConsensusMessage) -> bool {
-        let slot = message.duty.slot;
-        if self.may_have_voted_before_start(slot) || !self.remembers_votes_in(slot) {
+    pub fn shows_duplicate_key(
+        &self,
+        spec: &ChainSpec,
+        me: OperatorIndex,
+        message: &ConsensusMessage,
+    ) -> bool {
+        let duty = message.duty;
+        if self.may_have_voted_before_start(spec, duty) || !self.remembers_votes_in(duty.slot) {
             return false;
         }
 
@@ -144,8 +153,9 @@ impl ConsensusGuard {
         false
     }
 
-    fn may_have_voted_before_start(&self, slot: Slot) -> bool {
-        self.last_unsafe_slot.is_some_and(|last| slot <= last)
+    /// The consensus on preferences begins long before their slot.
+    fn may_have_voted_before_start(&self, spec: &ChainSpec, duty: Duty) -> bool {
+        self.last_unsafe_slot.is_some_and(|last| spec.start(duty) < spec.slot_start(last.next()))
     }
 
     /// Whether we still have all of our votes for this slot. The oldest duties are dropped once
@@ -169,8 +179,13 @@ mod tests {
 
     use hearth_duties::Proof;
     use hearth_qbft::{Message, Round, UnsignedMessage, VoteWithProof};
+    use hearth_types::{DutyKind, ForkName};
 
     use super::*;
+
+    fn spec() -> ChainSpec {
+        hearth_testkit::chain_spec(ForkName::Izar, 32)
+    }
 
     fn draft(slot: u64, kind: MessageKind) -> ConsensusDraft {
         let vote = Vote {
@@ -209,12 +224,31 @@ mod tests {
                 MessageKind::Commit,
                 MessageKind::RoundChange,
             ] {
-                let sent = guard.check(draft(slot, kind)).is_ok();
+                let sent = guard.check(&spec(), draft(slot, kind)).is_ok();
                 assert_eq!(sent, allowed, "{start:?} {jump:?} {slot} {kind:?}");
             }
             assert!(
-                guard.check(draft(slot, MessageKind::Decided)).is_ok(),
+                guard.check(&spec(), draft(slot, MessageKind::Decided)).is_ok(),
                 "a decision may be quoted"
+            );
+        }
+    }
+
+    #[test]
+    fn node_that_restarts_after_preferences_began_neither_votes_nor_suspects_a_duplicate() {
+        // The consensus on the preferences for epoch 2 begins in slot 48.
+        let duty = Duty { slot: Slot::new(70), kind: DutyKind::ProposerPreferences };
+        let own = ConsensusDraft { duty, ..draft(70, MessageKind::Prepare) };
+        let echo =
+            ConsensusMessage { duty, ..received_message(70, &[(0, MessageKind::Commit, 1)]) };
+
+        for (start, is_safe) in [(46, true), (47, false), (60, false)] {
+            let mut guard = ConsensusGuard::new(Some(Slot::new(start)));
+            assert_eq!(guard.check(&spec(), own.clone()).is_ok(), is_safe, "{start}");
+            assert_eq!(
+                guard.shows_duplicate_key(&spec(), own.draft.vote.from, &echo),
+                is_safe,
+                "{start}"
             );
         }
     }
@@ -238,7 +272,7 @@ mod tests {
     fn unknown_vote_with_our_signature_reveals_another_program() {
         let me = OperatorIndex::new(0).unwrap();
         let mut guard = ConsensusGuard::new(Some(Slot::new(6)));
-        guard.check(draft(8, MessageKind::Prepare)).unwrap();
+        guard.check(&spec(), draft(8, MessageKind::Prepare)).unwrap();
         for (slot, votes, foreign) in [
             (8, vec![(0, MessageKind::Prepare, 1)], false),
             (
@@ -258,21 +292,27 @@ mod tests {
             (7, vec![(0, MessageKind::Commit, 1)], false),
         ] {
             assert_eq!(
-                guard.shows_duplicate_key(me, &received_message(slot, &votes)),
+                guard.shows_duplicate_key(&spec(), me, &received_message(slot, &votes)),
                 foreign,
                 "{slot} {votes:?}"
             );
         }
         for slot in 9..120 {
-            guard.check(draft(slot, MessageKind::Prepare)).unwrap();
+            guard.check(&spec(), draft(slot, MessageKind::Prepare)).unwrap();
         }
         assert!(
-            !guard.shows_duplicate_key(me, &received_message(8, &[(0, MessageKind::Prepare, 1)])),
+            !guard.shows_duplicate_key(
+                &spec(),
+                me,
+                &received_message(8, &[(0, MessageKind::Prepare, 1)])
+            ),
             "forgotten"
         );
-        assert!(
-            guard.shows_duplicate_key(me, &received_message(119, &[(0, MessageKind::Prepare, 2)]))
-        );
+        assert!(guard.shows_duplicate_key(
+            &spec(),
+            me,
+            &received_message(119, &[(0, MessageKind::Prepare, 2)])
+        ));
     }
 
     #[test]
@@ -282,7 +322,7 @@ mod tests {
         for round in (2..400).chain(500..510) {
             let mut draft = draft(8, MessageKind::RoundChange);
             draft.draft.vote.round = Round::new(round).unwrap();
-            guard.check(draft).unwrap();
+            guard.check(&spec(), draft).unwrap();
         }
         let sent = &guard.sent[&Duty::attester(Slot::new(8))];
         assert_eq!((sent.round_changes.len(), sent.votes.len()), (2, 0));
@@ -290,7 +330,7 @@ mod tests {
             [(1, true), (2, false), (399, false), (400, true), (505, false), (510, true)]
         {
             let message = received_message(8, &[(0, MessageKind::RoundChange, round)]);
-            assert_eq!(guard.shows_duplicate_key(me, &message), foreign, "round {round}");
+            assert_eq!(guard.shows_duplicate_key(&spec(), me, &message), foreign, "round {round}");
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Decides when a live drill ends.
 //!
 //! In a drill, this operator stays silent for a few duties, to test whether the cluster copes
-//! without it. The drill ends at once if the validators need this operator.
+//! without it. The drill ends at once if the validators need this operator. From Izar on, most
+//! epochs have no duty, so each epoch's trial signature counts as one.
 
 use hearth_duties::DutyEvent;
 use hearth_types::{DutyKind, HOUR_MS, OperatorIndex, ShareIndex, UnixMillis};
@@ -38,6 +39,8 @@ pub struct Drill {
     /// The number of attestation duties that have finished since the drill began.
     duties: u32,
     missed_in_a_row: u32,
+    /// These are counted apart, because a trial can succeed between two duties that fail.
+    failed_trials_in_a_row: u32,
     /// The other operators that are expected to sign, which are the ones that signed at the start
     /// of the drill.
     expected_signers: Vec<ShareIndex>,
@@ -58,6 +61,7 @@ impl Drill {
             began: now,
             duties: 0,
             missed_in_a_row: 0,
+            failed_trials_in_a_row: 0,
             expected_signers: signers,
             missing_from_last_duty: absent,
             stopped_signer: None,
@@ -77,10 +81,27 @@ impl Drill {
             return;
         }
 
-        self.duties = self.duties.saturating_add(1);
         self.missed_in_a_row =
             if failure.is_some() { self.missed_in_a_row.saturating_add(1) } else { 0 };
 
+        self.count(signers, failure.is_some());
+    }
+
+    /// Counts a trial signature that was made at `at`. `attesting` are the operators that it has
+    /// shown to be able to attest, and `needed` of them must be other operators.
+    pub fn record_trial(&mut self, attesting: &[ShareIndex], needed: usize, at: UnixMillis) {
+        if at < self.began {
+            return;
+        }
+
+        let has_failed = attesting.iter().filter(|share| **share != self.me).count() < needed;
+        self.failed_trials_in_a_row =
+            if has_failed { self.failed_trials_in_a_row.saturating_add(1) } else { 0 };
+        self.count(attesting, has_failed);
+    }
+
+    fn count(&mut self, signers: &[ShareIndex], has_failed: bool) {
+        self.duties = self.duties.saturating_add(1);
         if self.expected_signers.is_empty() {
             self.expected_signers =
                 signers.iter().copied().filter(|share| *share != self.me).collect();
@@ -98,7 +119,7 @@ impl Drill {
             self.stopped_signer = absent
                 .iter()
                 .copied()
-                .find(|share| failure.is_some() || self.missing_from_last_duty.contains(share));
+                .find(|share| has_failed || self.missing_from_last_duty.contains(share));
         }
         self.missing_from_last_duty = absent;
     }
@@ -114,7 +135,7 @@ impl Drill {
     ) -> Option<DrillEnd> {
         if has_block {
             Some(DrillEnd::BlockAhead)
-        } else if self.missed_in_a_row >= MAX_CONSECUTIVE_MISSES {
+        } else if self.missed_in_a_row.max(self.failed_trials_in_a_row) >= MAX_CONSECUTIVE_MISSES {
             Some(DrillEnd::DutiesMissed)
         } else if let Some(operator) = offline.or(self.stopped_signer.map(ShareIndex::operator)) {
             Some(DrillEnd::OperatorOffline(operator))
@@ -183,6 +204,34 @@ mod tests {
                 "{name}"
             );
         }
+    }
+
+    #[test]
+    fn trial_signatures_stand_in_for_duties() {
+        let all: &[u8] = &[1, 2, 3, 4];
+        let fourth = DrillEnd::OperatorOffline(OperatorIndex::new(3).unwrap());
+        for (name, trials, expected) in [
+            ("seven trials", vec![all; 7], None),
+            ("eight trials", vec![all; 8], Some(DrillEnd::Complete)),
+            ("an operator begins to sit out", vec![all, &[1, 2, 3]], Some(fourth)),
+            ("they need this operator", vec![&[1, 2, 3][..]; 2], Some(DrillEnd::DutiesMissed)),
+        ] {
+            let mut drill = Drill::new(ME, BEGAN);
+            drill.record_trial(&[], 3, BEGAN.saturating_sub(1));
+            for trial in trials {
+                let attesting = Vec::from_iter(trial.iter().copied().filter_map(ShareIndex::new));
+                drill.record_trial(&attesting, 3, BEGAN);
+            }
+            assert_eq!(drill.reason_to_end(BEGAN, false, None), expected, "{name}");
+        }
+
+        let mut drill = Drill::new(ME, BEGAN);
+        let others = [2, 3].map(|share| ShareIndex::new(share).unwrap());
+        for _ in 0..2 {
+            drill.record(&duty(&[2, 3]), BEGAN);
+            drill.record_trial(&others, 2, BEGAN);
+        }
+        assert_eq!(drill.reason_to_end(BEGAN, false, None), Some(DrillEnd::DutiesMissed));
     }
 
     #[test]

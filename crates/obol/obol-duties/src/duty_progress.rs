@@ -53,6 +53,8 @@ pub(crate) struct DutyProgress {
     pub(crate) payload_refusal: Option<String>,
     /// Set if valid partial signatures didn't combine into a valid group signature.
     pub(crate) combine_error: Option<String>,
+    /// From Izar on, why the parts that arrived gave no signature. No operator is to blame.
+    pub(crate) parts_error: Option<String>,
     /// Number of group signatures so far.
     pub(crate) combined_count: usize,
     /// Number of group signatures that a beacon node has accepted.
@@ -154,6 +156,12 @@ impl DutyProgress {
             let detail =
                 self.sign_error.clone().unwrap_or_else(|| "our signer hasn't responded".into());
             return fail(Stage::Sign, FailureCode::NoLocalVcSignature, detail);
+        }
+
+        if let Some(error) = &self.parts_error
+            && fewest.any_message >= threshold.count()
+        {
+            return fail(Stage::Collect, FailureCode::InsufficientPeerSignatures, error.clone());
         }
 
         let SignatureCount { same_message: of_one_message, any_message: of_any, .. } = fewest;

@@ -11,7 +11,7 @@ use hearth_types::{ChainSpec, Duty, DutyKind, MAX_BUILDERS, OperatorIndex, Slot}
 use crate::agree::{EarlyConsensus, needs_consensus};
 use crate::message::DutyMember;
 use crate::values::Values;
-use crate::{Cluster, ConsensusMessage, Partial, PartialSet};
+use crate::{Cluster, ConsensusMessage, Partial, PartialSet, SignatureParts};
 
 /// How many slots ahead of the clock a duty still counts as near.
 const SLOTS_AHEAD: u64 = 1;
@@ -28,16 +28,21 @@ const FAR_PARTIALS_PER_VALIDATOR: usize = 8;
 /// So each peer's limit is `max(8 * validators, 2048)`.
 const MIN_FAR_PARTIALS_LIMIT: usize = 2_048;
 
+/// How many messages with parts of a signature a peer may store. That's both rounds for the
+/// preferences of two epochs, and as many again for the duties of the near slots.
+const MAX_PARTS_PER_PEER: usize = 256;
+
 /// Messages that are waiting for their duty to begin.
 ///
-/// Its size is bounded. Consensus messages are only stored for the four near slots, within
-/// [`EarlyConsensus`]'s limits for each peer. In those slots, a peer may also store one partial
+/// Its size is bounded. Consensus messages are only stored for expected duties, within
+/// [`EarlyConsensus`]'s limits for each peer. In the near slots, a peer may also store one partial
 /// signature for each duty and validator (or subcommittee). The constants above limit its partial
 /// signatures for far duties.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
     consensus: BTreeMap<Duty, EarlyConsensus>,
     partials: BTreeMap<Duty, PartialsByPeer>,
+    parts: Vec<(OperatorIndex, SignatureParts)>,
     /// The number of partial signatures that each peer has stored for far duties.
     far_partial_counts: BTreeMap<OperatorIndex, usize>,
 }
@@ -49,6 +54,7 @@ type PartialsByPeer = BTreeMap<OperatorIndex, BTreeMap<DutyMember, Partial>>;
 pub(crate) struct EarlyMessages {
     pub(crate) consensus: EarlyConsensus,
     pub(crate) partials: PartialsByPeer,
+    pub(crate) parts: Vec<(OperatorIndex, SignatureParts)>,
 }
 
 impl Inbox {
@@ -56,13 +62,14 @@ impl Inbox {
     /// the peer's limit is reached.
     pub(crate) fn store_consensus(
         &mut self,
+        spec: &ChainSpec,
         now: Slot,
         cluster: &Cluster,
         from: OperatorIndex,
         message: ConsensusMessage,
     ) {
         let duty = message.duty;
-        if is_near(now, duty.slot) && needs_consensus(duty.kind) {
+        if is_expected(spec, now, duty) && needs_consensus(spec, duty) {
             let new_store = || EarlyConsensus::new(Values::for_duty_kind(duty.kind, cluster));
             self.consensus.entry(duty).or_insert_with(new_store).store(from, message);
         }
@@ -82,22 +89,9 @@ impl Inbox {
         let is_far = !is_near(now, duty.slot);
         let max_far =
             (cluster.validators.len() * FAR_PARTIALS_PER_VALIDATOR).max(MIN_FAR_PARTIALS_LIMIT);
-        let is_wanted = match duty.kind {
-            // A block's partial signature comes with the block, which is large. An operator that
-            // begins the duty late isn't needed for it anyway.
-            DutyKind::Proposer => false,
-            DutyKind::PrepareAggregator
-            | DutyKind::PrepareSyncContribution
-            | DutyKind::ProposerPreferences
-            | DutyKind::BuilderAuth => {
-                let epochs = spec.epoch_of(now)..=spec.epoch_of(now).saturating_add(EPOCHS_AHEAD);
-                epochs.contains(&spec.epoch_of(duty.slot))
-            }
-            // A RANDAO reveal is signed one slot ahead, and a peer's clock may be ahead as well.
-            DutyKind::Randao => is_near(now.next(), duty.slot),
-            _ => !is_far,
-        };
-        if !is_wanted {
+        // A block's partial signature comes with the block, which is large. An operator that begins
+        // the duty late isn't needed for it anyway.
+        if duty.kind == DutyKind::Proposer || !is_expected(spec, now, duty) {
             return;
         }
 
@@ -128,6 +122,20 @@ impl Inbox {
         }
     }
 
+    /// Stores a peer's parts of a signature, unless their duty is too far away or it has too many.
+    pub(crate) fn store_parts(
+        &mut self,
+        spec: &ChainSpec,
+        now: Slot,
+        from: OperatorIndex,
+        parts: SignatureParts,
+    ) {
+        let stored = self.parts.iter().filter(|(peer, _)| *peer == from).count();
+        if stored < MAX_PARTS_PER_PEER && is_expected(spec, now, parts.duty) {
+            self.parts.push((from, parts));
+        }
+    }
+
     /// Removes and returns the early messages of a duty that begins.
     pub(crate) fn take(&mut self, cluster: &Cluster, duty: Duty) -> EarlyMessages {
         let consensus = self.consensus.remove(&duty);
@@ -135,14 +143,17 @@ impl Inbox {
             consensus: consensus
                 .unwrap_or_else(|| EarlyConsensus::new(Values::for_duty_kind(duty.kind, cluster))),
             partials: self.partials.remove(&duty).unwrap_or_default(),
+            parts: self.parts.extract_if(.., |(_, parts)| parts.duty == duty).collect(),
         }
     }
 
     /// Moves on to slot `now`. Removes messages that are too old, and recounts the far signatures,
     /// because some of their duties are now near.
     pub(crate) fn advance(&mut self, now: Slot) {
-        self.consensus.retain(|duty, _| is_near(now, duty.slot));
-        self.partials.retain(|duty, _| duty.slot.saturating_add(SLOTS_BEHIND) >= now);
+        let is_open = |duty: &Duty| duty.slot.saturating_add(SLOTS_BEHIND) >= now;
+        self.consensus.retain(|duty, _| is_open(duty));
+        self.partials.retain(|duty, _| is_open(duty));
+        self.parts.retain(|(_, parts)| is_open(&parts.duty));
 
         self.far_partial_counts.clear();
         for (_, by_peer) in self.partials.iter().filter(|(duty, _)| !is_near(now, duty.slot)) {
@@ -150,6 +161,22 @@ impl Inbox {
                 *self.far_partial_counts.entry(*peer).or_default() += partials.len();
             }
         }
+    }
+}
+
+/// Whether an honest peer may be working on a duty in slot `now`.
+fn is_expected(spec: &ChainSpec, now: Slot, duty: Duty) -> bool {
+    match duty.kind {
+        DutyKind::PrepareAggregator
+        | DutyKind::PrepareSyncContribution
+        | DutyKind::ProposerPreferences
+        | DutyKind::BuilderAuth => {
+            let epochs = spec.epoch_of(now)..=spec.epoch_of(now).saturating_add(EPOCHS_AHEAD);
+            epochs.contains(&spec.epoch_of(duty.slot))
+        }
+        // A RANDAO reveal is signed one slot ahead, and a peer's clock may be ahead as well.
+        DutyKind::Randao => is_near(now.next(), duty.slot),
+        _ => is_near(now, duty.slot),
     }
 }
 

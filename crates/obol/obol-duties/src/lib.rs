@@ -10,6 +10,8 @@
 //!    the validator's ordinary BLS signature.
 //! 5. **Submit** the result to the beacon node, and **report** what became of the duty.
 //!
+//! From Izar on, steps 3 and 4 are two rounds of *parts* of a leanXMSS signature (ADR 68).
+//!
 //! [`Workflow`] decides what to do next: `step(now, input)` returns outputs for the caller to carry
 //! out. It has no network, HTTP, keys or database. [`DutyProtocol`] hides the wire format, which
 //! `hearth-obol` implements. [`hearth_duties`] has the parts that SSV committees use too, such as
@@ -27,6 +29,7 @@
 //! consensus_guard       keeps a restarted node from sending conflicting votes
 //! equivocation          detects an operator that sends two conflicting votes
 //! collect               partial signatures, until there are enough to combine
+//! parts, split_work     the same after Izar, and the work that it needs from the caller
 //! inbox                 messages that arrive before their duty begins
 //! client                signing through an external validator client
 //! heads, pace           recent chain heads, and how long recent decisions took
@@ -48,8 +51,10 @@ mod heads;
 mod inbox;
 mod message;
 mod pace;
+mod parts;
 mod protocol;
 mod selection_gaps;
+mod split_work;
 mod value_checks;
 mod values;
 mod workflow;
@@ -68,6 +73,9 @@ pub use message::{
     Value,
 };
 pub use protocol::{AgreedAttestation, AgreedValue, DutyProtocol, MalformedValue, PayloadVote};
+pub use split_work::{
+    SignatureParts, SigningRound, SplitOutcome, SplitReply, SplitRequest, SplitStep,
+};
 pub use values::Values;
 pub use workflow::{
     Alarm, CheckReply, CheckRequest, Combination, ConfiguredProposals, Input, Objection, Output,

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use hearth_qbft::Timer;
 use hearth_types::{
     AggregatedAttestation, AttestationData, AttesterDuty, ChainSpec, Duty, OperatorIndex,
-    PayloadStatus, Proposal, Slot, SyncContribution, UnixMillis, ValidatorPubkey,
+    PayloadStatus, Proposal, ProposerPreferences, Slot, SyncContribution, UnixMillis,
+    ValidatorPubkey,
 };
 use thiserror::Error;
 
@@ -67,6 +68,8 @@ pub enum AgreedValue {
     Contributions(BTreeMap<ValidatorPubkey, Vec<SyncContribution>>),
     /// The status of a slot's payload, for each member of the payload timeliness committee.
     PayloadAttestations(BTreeMap<ValidatorPubkey, PayloadVote>),
+    /// From Izar on, the preferences of a slot's proposer.
+    Preferences(ValidatorPubkey, ProposerPreferences),
 }
 
 /// A decided value that is not valid for its duty.

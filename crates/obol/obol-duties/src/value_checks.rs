@@ -51,7 +51,9 @@ pub(crate) fn validity_objection(
 ) -> Option<String> {
     let validators: Vec<&ValidatorPubkey> = match proposed {
         AgreedValue::Attestations(attestations) => attestations.keys().collect(),
-        AgreedValue::Block(validator, _) => vec![validator],
+        AgreedValue::Block(validator, _) | AgreedValue::Preferences(validator, _) => {
+            vec![validator]
+        }
         AgreedValue::Aggregates(aggregates) => aggregates.keys().collect(),
         AgreedValue::Contributions(contributions) => contributions.keys().collect(),
         AgreedValue::PayloadAttestations(statuses) => statuses.keys().collect(),
@@ -85,6 +87,7 @@ pub(crate) fn validity_objection(
             proposal.fork.as_str()
         )),
         AgreedValue::Block(_, proposal) => slot_mismatch(slot, proposal.header.slot),
+        AgreedValue::Preferences(_, preferences) => slot_mismatch(slot, preferences.proposal_slot),
         AgreedValue::Aggregates(aggregates) => {
             aggregates.values().find_map(|aggregate| slot_mismatch(slot, aggregate.data.slot))
         }

@@ -47,6 +47,7 @@ impl Values {
                 max_bytes_per_peer: 2 * BYTES_PER_BLOCK,
                 ..Self::new(cluster.operators, BYTES_PER_BLOCK)
             },
+            DutyKind::ProposerPreferences => Self::new(cluster.operators, BYTES_PER_ATTESTATION),
             DutyKind::Attester => {
                 Self::new(cluster.operators, BYTES_PER_ATTESTATION.saturating_mul(validators))
             }

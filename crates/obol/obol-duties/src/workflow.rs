@@ -11,12 +11,16 @@
 //! and collects partial signatures, and `submit` publishes the result and reports it. Voluntary
 //! exits belong to no slot, and take their own path in `exits`.
 //!
+//! From Izar on, `split_signing` takes the place of `gather`, preferences go through
+//! `agreed_preferences`, and a block through `publish_block`.
+//!
 //! A proposal also uses `own_block` and `block_form`. Its payload takes `payload` in the short form
 //! or `contents` in Charon's, and then `publish_payload`. `work_ahead` keeps other work out of a
 //! proposal's way. `catch_up` repeats our messages for a peer that has missed them.
 
 mod active_duty;
 mod agree;
+mod agreed_preferences;
 mod ask;
 mod block_form;
 mod catch_up;
@@ -31,8 +35,10 @@ mod payload_vote;
 mod preferences;
 mod proposal_check;
 mod proposer_config;
+mod publish_block;
 mod publish_payload;
 mod silence;
+mod split_signing;
 mod submit;
 mod sync_vote;
 mod work_ahead;
@@ -47,14 +53,14 @@ use contents::WaitingMessages;
 use exits::Exits;
 use hearth_crypto::{SlotJob, SlotOutcome, Verified};
 use hearth_duties::{
-    BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, LeaderMismatchPolicy, NoSignature,
-    ProposalTerms, RequestWithDeadline, Schedule, Signable, SignerSamples,
+    BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, IzarKeys, LeaderMismatchPolicy,
+    NoSignature, ProposalTerms, RequestWithDeadline, Schedule, Signable, SignerSamples,
 };
 use hearth_qbft::Round;
 use hearth_types::{
-    Builder, ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, Proposal, Root,
-    ShareIndex, SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorPubkey,
-    ValidatorRegistration,
+    Builder, ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, Proposal,
+    RandaoReveal, Root, ShareIndex, SignatureBytes, SignedObject, Slot, UnixMillis,
+    ValidatorPubkey, ValidatorRegistration,
 };
 use payload::EnvelopeRequests;
 use preferences::ProposalPreferences;
@@ -70,7 +76,7 @@ use crate::selection_gaps::SelectionGaps;
 use crate::value_checks::PaymentRules;
 use crate::{
     ClientSigned, Cluster, ConsensusDraft, ConsensusMessage, DecisionProof, DutyProtocol,
-    PartialSet, PeerSignature, Timer,
+    PartialSet, PeerSignature, SignatureParts, SplitReply, SplitRequest, Timer,
 };
 
 /// How many begun duties are remembered. An hour has fewer than this, even with nine in each slot,
@@ -99,6 +105,16 @@ pub enum Input {
         /// The partial signatures.
         set: PartialSet,
     },
+    /// A peer's parts of a signature arrived, from Izar on.
+    Parts { from: OperatorIndex, parts: SignatureParts },
+    /// The work of an [`Output::Split`] is done.
+    Split(SplitReply),
+    /// The keys that this operator can sign with after Izar have changed.
+    IzarKeys(IzarKeys),
+    /// A peer's beacon nodes don't accept a block, so it has passed it to us. **Not checked.**
+    BlockHandedOver { from: OperatorIndex, handover: PayloadHandover },
+    /// Our beacon nodes have refused this slot's block. The submission is still being retried.
+    BlockRefused(Slot),
     /// A peer needs the whole envelope of a slot's decided block for its validator client.
     EnvelopeRequested {
         /// The peer.
@@ -202,6 +218,14 @@ pub enum Output {
     SendPartials(PartialSet),
     /// Send our partial signatures again, to one operator that may lack them.
     RepeatPartials(OperatorIndex, PartialSet),
+    /// From Izar on, do this work with a validator's split.
+    Split(SplitRequest),
+    /// Send our parts of a signature to every other operator.
+    SendParts(SignatureParts),
+    /// Send them again, to one operator that may lack them.
+    RepeatParts(OperatorIndex, SignatureParts),
+    /// Pass a signed block to an operator that should publish it.
+    HandOverBlock(OperatorIndex, PayloadHandover),
     /// Send one of our signed consensus messages again, to one operator that may lack it.
     RepeatConsensus(OperatorIndex, ConsensusMessage),
     /// Ask one operator for this slot's envelope again, if our validator client needs it.
@@ -278,6 +302,8 @@ pub enum Alarm {
     Recheck(Duty),
     /// Time to pass this slot's payload to a peer, unless a beacon node has accepted it.
     HandOverPayload(Slot),
+    /// The same for its block, from Izar on.
+    HandOverBlock(Slot),
     /// Time to ask the peers for the contents of this slot's block, unless they have arrived.
     RequestContents(Slot),
     /// A round of consensus ends.
@@ -416,7 +442,7 @@ pub struct Workflow<D> {
 #[derive(Debug, Default)]
 struct Prerequisites {
     /// RANDAO reveals of proposals.
-    randao_reveals: BTreeMap<Slot, SignatureBytes>,
+    randao_reveals: BTreeMap<Slot, RandaoReveal>,
     /// Aggregators with their selection proofs.
     aggregators: BTreeMap<Slot, BTreeMap<DutyMember, SignatureBytes>>,
     /// Sync committee aggregators with their selection proofs.
@@ -610,7 +636,8 @@ impl<D: DutyProtocol> Workflow<D> {
         // Anything that a peer delivers shows that it's connected.
         if let Input::Connected(peer)
         | Input::Consensus { via: peer, .. }
-        | Input::Partials { from: peer, .. } = &input
+        | Input::Partials { from: peer, .. }
+        | Input::Parts { from: peer, .. } = &input
         {
             self.disconnected_since.remove(peer);
         }
@@ -631,6 +658,19 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             Input::Alarm(Alarm::HandOverPayload(slot)) | Input::PayloadRefused(slot) => {
                 self.hand_over_payload(now, slot, &mut out)
+            }
+            Input::Alarm(Alarm::HandOverBlock(slot)) | Input::BlockRefused(slot) => {
+                self.hand_over_block(slot, &mut out)
+            }
+            Input::BlockHandedOver { from, handover } => {
+                self.receive_block(now, from, handover, &mut out)
+            }
+            Input::Parts { from, parts } => self.receive_parts(now, from, parts, &mut out),
+            Input::Split(reply) => self.handle_split_reply(now, reply, &mut out),
+            Input::IzarKeys(keys) => {
+                for query in self.schedule.set_izar_keys(&self.spec, keys) {
+                    self.request_within_slot(self.current_slot, query, &mut out);
+                }
             }
             Input::PayloadHandedOver { from, handover } => {
                 self.receive_handover(now, from, handover, &mut out)
@@ -693,6 +733,8 @@ impl<D: DutyProtocol> Workflow<D> {
             // slot's proposal has already begun.
             Input::Reorganised => self.schedule.refetch_proposers(),
             Input::SetSilent(is_silent) => self.set_silent(is_silent),
+            // Nobody signs with BLS after Izar.
+            Input::Partials { set, .. } if self.spec.is_izar(set.duty.slot) => {}
             // Exits belong to no slot, so the next four arms send their signatures down a separate
             // path.
             Input::Partials { from, set } if set.duty.kind == DutyKind::Exit => {
@@ -746,6 +788,8 @@ impl<D: DutyProtocol> Workflow<D> {
             alarm: Alarm::SlotStart(next),
         });
         self.inbox.advance(slot);
+        self.ignore_client_claims();
+        self.retry_refused_signatures(out);
         self.catch_ups.start_slot();
         self.follow_proposer_config(slot, out);
         self.has_postponed_work = false;
@@ -784,14 +828,15 @@ impl<D: DutyProtocol> Workflow<D> {
         let proposes = self.schedule.proposer(slot).is_some();
         let attests_payload = self.schedule.payload_attesters(slot).is_some();
         let begins_epoch = self.spec.first_slot(self.spec.epoch_of(slot)) == slot;
+        let has_bls = !self.spec.is_izar(slot);
         let planned = [
             (DutyKind::Proposer, proposes),
             (DutyKind::Attester, attests),
             (DutyKind::SyncMessage, has_sync_members),
-            (DutyKind::Aggregator, attests),
+            (DutyKind::Aggregator, attests && has_bls),
             (DutyKind::SyncContribution, has_sync_members),
             (DutyKind::PayloadAttestation, attests_payload),
-            (DutyKind::BuilderRegistration, begins_epoch),
+            (DutyKind::BuilderRegistration, begins_epoch && has_bls),
         ];
         for (kind, is_expected) in planned {
             let duty = Duty { slot, kind };
@@ -844,6 +889,12 @@ impl<D: DutyProtocol> Workflow<D> {
                 self.announce_fee_recipients(out);
                 self.review_exits(&records, out);
             }
+            BeaconResponse::AttesterDuties { epoch, duties: Ok(duties) }
+                if !self.spec.has_bls_duties_in(epoch) =>
+            {
+                self.announce_attesters(&duties, out);
+                self.plan_duties(now, out);
+            }
             BeaconResponse::AttesterDuties { epoch, duties: Ok(_) } => {
                 self.plan_duties(now, out);
                 self.queue_selections(now, epoch, DutyKind::PrepareAggregator, out);
@@ -861,7 +912,7 @@ impl<D: DutyProtocol> Workflow<D> {
                 self.handle_payload_status(now, slot, status, out)
             }
             BeaconResponse::ProposalBasis { slot, basis } => {
-                self.sign_preferences(slot, basis, out);
+                self.sign_preferences(now, slot, basis, out);
                 self.report_conflicts(slot, out);
             }
             BeaconResponse::AttestationData { slot, data } => {

@@ -17,6 +17,7 @@ mod compare;
 mod consensus;
 mod contents;
 mod drill;
+mod foreign_leaves;
 mod local_operator;
 mod message_store;
 mod network;

@@ -52,9 +52,11 @@ mod shared_notes;
 mod signing;
 pub mod signing_gate;
 mod signing_history;
+mod splits;
 mod ssv_watch;
 mod stake_notes;
 mod task_result;
+mod trial_log;
 mod validator_api;
 
 pub use cluster_runtime::{ObolServices, OpenCluster, RunningHandles};
@@ -67,4 +69,4 @@ pub use hearth_signer_process::SignerPlace;
 pub use obol_error::ObolError;
 pub use peer_protocols::typed_fee_recipient;
 pub use shared_notes::SharedNotes;
-pub use signing::{check_request, sign_request};
+pub use signing::{ask_split_signer, check_request, sign_request};

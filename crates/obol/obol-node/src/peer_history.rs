@@ -14,7 +14,7 @@ use hearth_obol::wire::signing_history::{
     RecalledMessage, SigningHistoryQuery, SigningHistoryReply, encode_decision,
     encode_peer_signatures, read_decision, read_peer_signatures,
 };
-use hearth_obol_duties::{Cluster, PeerSignature, SignRequest};
+use hearth_obol_duties::{Cluster, DecisionProof, PeerSignature};
 use hearth_signer_process::{Decision, HexBytes, PeerHistory, ReadPeerHistory, read_peer_history};
 use hearth_slashing::{
     Agreements, PROOF_RETENTION_SLOTS, SignedAttestation, SignedBlock, SigningHistory, SlashingDb,
@@ -52,11 +52,9 @@ pub struct VerifiedReply {
     pub invalid_proofs: usize,
 }
 
-/// Encodes the proof that the cluster decided on a request's messages, which the signer stores
-/// along with our signatures. Returns `None` if the request has no such decision.
-pub(crate) fn decision_proof(request: &SignRequest) -> Option<Decision> {
-    let certificate = request.decision_proof.as_ref()?;
-    Some(Decision { duty: certificate.duty, proof: HexBytes(encode_decision(certificate)) })
+/// Encodes the proof of a decision, which the signer stores along with our signatures.
+pub(crate) fn encode_proof(proof: &DecisionProof) -> Decision {
+    Decision { duty: proof.duty, proof: HexBytes(encode_decision(proof)) }
 }
 
 /// Encodes the peers' signatures as proofs to store, with one proof for each duty and key share.

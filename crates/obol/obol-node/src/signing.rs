@@ -4,6 +4,8 @@
 //! in its own process, or inside this one. Calls to it block, so the event loop queues a
 //! [`SignerJob`] for this thread and receives the results as events.
 
+mod split_steps;
+
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
@@ -20,6 +22,7 @@ use hearth_signer_process::{
     sign,
 };
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, SignatureBytes, ValidatorPubkey};
+pub use split_steps::ask_split_signer;
 use thiserror::Error;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
@@ -300,6 +303,16 @@ impl SigningThread {
         answer.await.map_err(|_| DriverError::Signer)
     }
 
+    /// Has the rollback marker record that the signing history was in use in `epoch`.
+    pub(crate) fn record_use(&self, epoch: Epoch) {
+        self.try_queue(SignerJob::from_fn(move |connection| {
+            if let Some(cluster) = &mut connection.cluster {
+                cluster.marker.record_use(epoch);
+            }
+            Ok(())
+        }));
+    }
+
     /// Waits until the signer ends unexpectedly.
     pub(crate) async fn wait_until_ended(&self) {
         self.jobs.closed().await;
@@ -416,7 +429,7 @@ impl SigningThread {
 fn to_duty_messages(request: &SignRequest) -> DutyMessages {
     DutyMessages {
         messages: to_signer_messages(&request.messages),
-        decision: peer_history::decision_proof(request),
+        decision: request.decision_proof.as_ref().map(peer_history::encode_proof),
     }
 }
 

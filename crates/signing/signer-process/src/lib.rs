@@ -70,8 +70,8 @@ pub use duty::{Check, Decision, DutyMessages, Message, Permit, Sign, SignFree, c
 pub use hearth_signer::splits::Seat;
 pub use history::{
     CloseGap, EndEpoch, EpochEnd, Export, Import, NewlyStopped, PeerHistory, ReadPeerHistory,
-    RecoverSignatures, Resume, SeeOnChain, SetRegistered, StillStopped, StorePeerSignatures,
-    Summarize, read_peer_history,
+    RecoverSignatures, Resume, SeeOnChain, SetRegistered, StillStopped, StopValidators,
+    StorePeerSignatures, Summarize, read_peer_history,
 };
 pub use open_failure::OpenFailure;
 pub use open_history::{Chain, HistoryAtStart, OpenHistory, Registrations};
@@ -90,7 +90,7 @@ pub use request::{AnyRequest, Request};
 pub use serve::{run_signer, serve};
 pub use shares::{OpenShares, PublicShares};
 pub use splits::{
-    AcceptSplit, FinishTable, ForgetSplit, NewShareKey, ReadSplits, ReadTable, Round1, Round2,
-    SplitReport, Tick,
+    AcceptSplit, FinishTable, ForgetSplit, NewShareKey, ReadSplits, ReadTable, Reveal, Round1,
+    Round2, SplitReport, Tick,
 };
 pub use state::SignerState;

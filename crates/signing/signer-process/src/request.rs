@@ -9,9 +9,9 @@ use crate::{
     AcceptSplit, AnswerCeremony, Check, CloseGap, EndEpoch, Export, FinishTable, ForgetSplit, Hold,
     Import, NewShareKey, OpenHistory, OpenOperatorKey, OpenShares, Perform, Permit,
     ReadPeerHistory, ReadSplits, ReadTable, ReadValidatorPasts, RecordAgreements,
-    RecoverSignatures, Resume, ResumeValidators, Round1, Round2, SeeOnChain, SetRegistered,
-    SetSourceBounds, Sign, SignAsOperator, SignFree, SignerError, SignerState, StoreGap,
-    StorePeerSignatures, Summarize, Tick,
+    RecoverSignatures, Resume, ResumeValidators, Reveal, Round1, Round2, SeeOnChain, SetRegistered,
+    SetSourceBounds, Sign, SignAsOperator, SignFree, SignerError, SignerState, StopValidators,
+    StoreGap, StorePeerSignatures, Summarize, Tick,
 };
 
 /// A request that can be sent to the signer.
@@ -80,6 +80,8 @@ requests! {
     SeeOnChain,
     /// Stops validators that are registered with SSV.
     SetRegistered,
+    /// Stops validators whose key has signed outside the cluster's splits.
+    StopValidators,
     /// Reads what could help a peer rebuild its signing history.
     ReadPeerHistory,
     /// Stores signatures of peers.
@@ -122,6 +124,8 @@ requests! {
     ReadSplits,
     /// Tells the leaf record the time.
     Tick,
+    /// Computes a RANDAO reveal with a split.
+    Reveal,
     /// The first round of signing with a split.
     Round1,
     /// The second round.

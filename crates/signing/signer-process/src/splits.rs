@@ -3,6 +3,7 @@
 //! ```text
 //! once a split   NewShareKey ─► the dealer ─► AcceptSplit ─► ReadTable… ─► FinishTable
 //! every slot     Tick
+//! every block    Reveal
 //! every duty     consensus ─► Round1 ─► the other operators ─► Round2 ─► a Combiner
 //! ```
 //!
@@ -14,12 +15,13 @@ use std::collections::BTreeMap;
 use hearth_signer::splits::{ShareKey, SplitRefusal, StoredSplit};
 use hearth_slashing::SlashingDb;
 use hearth_slashing::leaves::{LeafPermit, SplitTask, Standing};
-use hearth_types::{ChainSpec, OperatorIndex, Root, Slot, UnixMillis};
+use hearth_types::{ChainSpec, OperatorIndex, RandaoReveal, Root, Slot, UnixMillis};
 use hearth_xmss::split::{CommitmentReader, SecondRound, SplitError};
 use serde::{Deserialize, Serialize};
 
+use crate::duty::store_decision;
 use crate::split_state::OpenSplits;
-use crate::{HexBytes, Perform, SignerError, SignerState};
+use crate::{Decision, HexBytes, Perform, SignerError, SignerState};
 
 /// Creates a key that a dealer can encrypt shares for.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
@@ -77,12 +79,22 @@ pub struct Tick {
     pub head: Option<Slot>,
 }
 
+/// Computes a block's RANDAO reveal. The signer doesn't keep the VRF cache, which has 2.6 MB.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct Reveal {
+    pub split: Root,
+    pub slot: Slot,
+    pub vrf_cache: Option<HexBytes>,
+}
+
 /// Records the task's leaf and message. The reply has this operator's parts, for all the others.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Round1 {
     pub split: Root,
     pub task: SplitTask,
     pub now: UnixMillis,
+    /// Goes into the signing history together with an attestation or a block.
+    pub decision: Option<Decision>,
 }
 
 /// The same request again, with the other operators' parts of round 1.
@@ -176,13 +188,23 @@ impl Perform for Tick {
     }
 }
 
+impl Perform for Reveal {
+    type Reply = Reply<RandaoReveal>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        let cache = self.vrf_cache.as_ref().map(|cache| cache.0.as_slice());
+        signer.with_splits(|splits, _, _| splits.keyring.reveal(self.split, self.slot, cache))
+    }
+}
+
 impl Round1 {
     fn permit(
-        &self,
+        self,
         splits: &mut OpenSplits,
         history: &mut SlashingDb,
         spec: &ChainSpec,
     ) -> Reply<LeafPermit> {
+        store_decision(history, self.decision);
         let description = splits.keyring.ready_description(self.split)?;
         Ok(splits.record.permit(history, spec, description, &self.task, self.now)?)
     }

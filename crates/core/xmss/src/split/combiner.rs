@@ -2,6 +2,7 @@
 //!
 //! Invariant: a signature is only returned after it has been verified.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::committee::OperatorSet;
@@ -94,6 +95,25 @@ impl Combiner {
         let mut quorums = self.description.committee.quorums();
         quorums
             .find_map(|quorum| self.signature(quorum, leaf, randomizer, parts))
+            .ok_or(SplitError::NoQuorum)
+    }
+
+    /// Like [`Self::combine`], for results of [`into_message`](super::SecondRound::into_message).
+    pub fn combine_messages(
+        &self,
+        leaf: &TableLeaf,
+        messages: &Parts,
+    ) -> Result<XmssSignature, SplitError> {
+        let mut by_randomizer = BTreeMap::<&Node, Parts>::new();
+        for (operator, message) in messages {
+            if let Some((randomizer, parts)) = message.split_first_chunk() {
+                by_randomizer.entry(randomizer).or_default().insert(*operator, parts.to_vec());
+            }
+        }
+
+        by_randomizer
+            .iter()
+            .find_map(|(randomizer, parts)| self.combine(leaf, randomizer, parts).ok())
             .ok_or(SplitError::NoQuorum)
     }
 

@@ -63,6 +63,14 @@ pub struct SecondRound {
     pub parts: Vec<u8>,
 }
 
+impl SecondRound {
+    /// The message for the other operators. With the randomizer in front, even an operator whose
+    /// signer sits out can complete the signature.
+    pub fn into_message(self) -> Vec<u8> {
+        [&self.randomizer[..], &self.parts].concat()
+    }
+}
+
 impl SplitSigner {
     /// Checks that the share and the description name each other.
     pub fn new(share: XmssShare, description: Description) -> Result<Self, SplitError> {

@@ -5,14 +5,14 @@
 //! builder where it has several. A *selection* is the duty of signing selection proofs, which
 //! decide ahead of time which validators aggregate.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_duties::{DutyMessage, SlotAttesters};
 use hearth_qbft::Config;
 use hearth_types::{
-    AttestationData, Duty, DutyKind, Epoch, Proposal, Root, SignatureBytes, Slot, UnixMillis,
-    ValidatorIndex, ValidatorPubkey,
+    AttestationData, Duty, DutyKind, Epoch, Proposal, ProposerPreferences, Root, ShareIndex, Slot,
+    UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorSignature,
 };
 
 use super::block_form::OwnBlock;
@@ -24,6 +24,7 @@ use crate::agree::{Agreement, needs_consensus};
 use crate::collect::Collection;
 use crate::duty_progress::DutyProgress;
 use crate::message::DutyMember;
+use crate::parts::PartCollection;
 use crate::{Cluster, DutyProtocol, PartialSet};
 
 /// How long an aggregation duty waits for more selection proofs after the latest ones were
@@ -59,6 +60,8 @@ pub(super) struct ActiveDuty {
     /// For a payload attestation, the payload status that we propose, as our beacon node reported
     /// it.
     pub(super) own_payload_status: Option<crate::PayloadVote>,
+    /// From Izar on, the preferences that this operator wants.
+    pub(super) own_preferences: Option<ProposerPreferences>,
     /// Attestation data that the operators agreed on.
     pub(super) agreed_attestation_data: Option<AttestationData>,
     /// The block from our own beacon node, from Gloas on.
@@ -72,7 +75,7 @@ pub(super) struct ActiveDuty {
     pub(super) exchange: Option<ContentsExchange>,
     /// The block that we submitted, with its signature. It may have been submitted before we knew
     /// the decision.
-    pub(super) submitted_block: Option<(Arc<Proposal>, SignatureBytes)>,
+    pub(super) submitted_block: Option<(Arc<Proposal>, ValidatorSignature)>,
     /// When the latest proposal of a leader arrived.
     pub(super) proposal_received_at: Option<UnixMillis>,
     /// Our PREPARE vote for the leader's proposal, while the proposal is being checked.
@@ -81,6 +84,8 @@ pub(super) struct ActiveDuty {
     pub(super) being_signed: Vec<(ValidatorPubkey, DutyMessage)>,
     /// The partial signatures from all operators.
     pub(super) collection: Collection,
+    /// What takes their place from Izar on.
+    pub(super) parts: PartCollection,
     /// When partial signatures were last combined into group signatures.
     pub(super) last_combined_at: Option<UnixMillis>,
     /// What we have sent, for peers that connect while the duty is open.
@@ -91,11 +96,26 @@ pub(super) struct ActiveDuty {
 /// Whether the group signature is submitted to a beacon node. Other signatures only prepare later
 /// duties.
 pub(super) const fn needs_submission(kind: DutyKind) -> bool {
-    needs_consensus(kind)
-        || matches!(kind, DutyKind::SyncMessage | DutyKind::Payload | DutyKind::ProposerPreferences)
+    use DutyKind as Kind;
+    matches!(
+        kind,
+        Kind::Proposer
+            | Kind::Payload
+            | Kind::ProposerPreferences
+            | Kind::Attester
+            | Kind::Aggregator
+            | Kind::PayloadAttestation
+            | Kind::SyncMessage
+            | Kind::SyncContribution
+    )
 }
 
 impl ActiveDuty {
+    /// The shares that have sent a partial signature or parts.
+    pub(super) fn signers(&self) -> BTreeSet<ShareIndex> {
+        &self.collection.signers() | &self.parts.senders()
+    }
+
     /// The first member and its validator index, for duties that only have one validator.
     pub(super) fn first_member(&self) -> Option<(DutyMember, ValidatorIndex)> {
         self.members.first_key_value().map(|(member, index)| (*member, *index))
@@ -256,7 +276,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let early = self.inbox.take(&self.cluster, duty);
         let mut agreement = None;
         let mut steps = Vec::new();
-        if needs_consensus(duty.kind) {
+        if needs_consensus(&self.spec, duty) {
             let Cluster { me, operators, .. } = self.cluster;
             let config =
                 Config { me, operators, first_leader: self.protocol.first_leader(duty, operators) };
@@ -273,6 +293,11 @@ impl<D: DutyProtocol> Workflow<D> {
         };
         let block =
             if duty.kind == DutyKind::Payload { self.agreed_block(duty.slot) } else { None };
+        let mut parts = PartCollection::default();
+        if self.spec.is_izar(duty.slot) {
+            parts = PartCollection::new(members.keys().map(|member| member.validator));
+        }
+
         let active = ActiveDuty {
             members,
             attester_duties,
@@ -281,6 +306,7 @@ impl<D: DutyProtocol> Workflow<D> {
             own_chain_view: ChainView::default(),
             own_head: None,
             own_payload_status: None,
+            own_preferences: None,
             agreed_attestation_data: None,
             own_block: None,
             block,
@@ -290,6 +316,7 @@ impl<D: DutyProtocol> Workflow<D> {
             pending_prepare: None,
             being_signed: Vec::new(),
             collection: Collection::new(duty),
+            parts,
             last_combined_at: None,
             sent: SentMessages::default(),
             progress: DutyProgress::default(),
@@ -307,6 +334,9 @@ impl<D: DutyProtocol> Workflow<D> {
         for (from, partials) in early.partials {
             let set = PartialSet { duty, partials: partials.into_values().collect() };
             self.receive_partials(now, from, set, out);
+        }
+        for (from, parts) in early.parts {
+            self.receive_parts(now, from, parts, out);
         }
     }
 

@@ -14,6 +14,7 @@ use hearth_types::{
     ValidatorPubkey,
 };
 
+use super::active_duty::ActiveDuty;
 use super::freshness::{end_first_round, heads_of};
 use super::{Alarm, Output, SignRequest, Workflow};
 use crate::agree::Step;
@@ -53,7 +54,13 @@ impl<D: DutyProtocol> Workflow<D> {
                 let steps = agreement.receive(via, message);
                 self.apply_consensus_steps(now, duty, steps, out);
             }
-            None => self.inbox.store_consensus(self.current_slot, &self.cluster, via, message),
+            None => self.inbox.store_consensus(
+                &self.spec,
+                self.current_slot,
+                &self.cluster,
+                via,
+                message,
+            ),
         }
     }
 
@@ -250,7 +257,8 @@ impl<D: DutyProtocol> Workflow<D> {
         // though it's decided. The operators that decided it can sign it without us.
         let violation =
             payment_violation(&self.spec, &self.cluster, self.payment_rules(duty.slot), &agreed)
-                .or_else(|| self.checkpoint_objection(duty, &agreed));
+                .or_else(|| self.checkpoint_objection(duty, &agreed))
+                .or_else(|| self.accept_preferences(&agreed).err());
         let mut messages = Vec::new();
         for member in members {
             let omission_reason = || "the decided value omits this validator".to_owned();
@@ -268,7 +276,10 @@ impl<D: DutyProtocol> Workflow<D> {
         self.ask_signer(duty, messages, proof_to_store, out);
 
         // The checks above say nothing about a block for another validator or slot.
-        if duty.kind == DutyKind::Proposer && !self.messages_being_signed(duty).is_empty() {
+        let is_signing =
+            |active: &ActiveDuty| !active.being_signed.is_empty() || active.parts.has_task();
+        if duty.kind == DutyKind::Proposer && self.active_duties.get(&duty).is_some_and(is_signing)
+        {
             // From Gloas on, the payload is signed separately. It was decided together with the
             // block, so it needs no consensus of its own.
             self.begin_duty(now, Duty { kind: DutyKind::Payload, ..duty }, out);
@@ -299,6 +310,13 @@ impl<D: DutyProtocol> Workflow<D> {
                     return None;
                 }
                 Some(DutyMessage::Block(Arc::clone(proposal)))
+            }
+            AgreedValue::Preferences(validator, preferences) => {
+                if (*validator, preferences.validator_index) != (member.validator, index) {
+                    return None;
+                }
+
+                Some(DutyMessage::Preferences(*preferences))
             }
             AgreedValue::PayloadAttestations(statuses) => Some(DutyMessage::PayloadAttestation {
                 status: statuses.get(&member.validator)?.status()?,
@@ -347,7 +365,9 @@ impl<D: DutyProtocol> Workflow<D> {
                 Err(error) => self.record_refusal(duty, validator, error.to_string(), out),
             }
         }
-        if let Some(active) = self.active_duties.get_mut(&duty)
+        if self.spec.is_izar(duty.slot) {
+            self.sign_with_splits(duty, being_signed, agreed, out);
+        } else if let Some(active) = self.active_duties.get_mut(&duty)
             && !to_sign.is_empty()
         {
             active.being_signed = being_signed;

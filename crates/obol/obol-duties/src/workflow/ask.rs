@@ -14,8 +14,8 @@ use hearth_duties::{
     RequestWithDeadline, validate_attestation,
 };
 use hearth_types::{
-    AggregatedAttestation, AttestationData, CommitteeIndex, Duty, DutyKind, Epoch, SignedObject,
-    Slot, SyncContribution, SyncDuty, UnixMillis, ValidatorRegistration,
+    AggregatedAttestation, AttestationData, AttesterDuty, CommitteeIndex, Duty, DutyKind, Epoch,
+    SignedObject, Slot, SyncContribution, SyncDuty, UnixMillis, ValidatorRegistration,
 };
 
 use super::proposal_check::ChainView;
@@ -53,6 +53,9 @@ impl<D: DutyProtocol> Workflow<D> {
             DutyKind::Randao => {
                 self.announce_fee_recipients(out);
                 self.resend_preferences(slot, out);
+                if self.spec.is_izar(slot) {
+                    return self.request_reveal(duty, out);
+                }
                 return self.sign_at_once(duty, out);
             }
             DutyKind::BuilderRegistration => return self.sign_registrations(duty, out),
@@ -353,7 +356,7 @@ impl<D: DutyProtocol> Workflow<D> {
     /// Sends the fee recipients and builder registrations to the beacon nodes. They need to know,
     /// because we don't sign a block that pays another address.
     pub(super) fn announce_fee_recipients(&self, out: &mut Vec<Output>) {
-        if !self.spec.has_duties_in(self.epoch()) {
+        if !self.schedule.can_sign_in(&self.spec, self.epoch()) {
             return;
         }
 
@@ -398,6 +401,15 @@ impl<D: DutyProtocol> Workflow<D> {
             out.push(Output::Report(DutyEvent::BuildersNotNotified { validators: not_notified }));
         }
         self.announce_fee_recipients(out);
+    }
+
+    /// Asks the beacon nodes to subscribe for our attesters after Izar, when none of them aggregates.
+    pub(super) fn announce_attesters(&self, duties: &[AttesterDuty], out: &mut Vec<Output>) {
+        if !duties.is_empty() {
+            let attesters = duties.iter().map(|duty| (*duty, false)).collect();
+            let query = BeaconRequest::Announce(Announcement::Attesters(attesters));
+            self.request_within_slot(self.current_slot, query, out);
+        }
     }
 
     /// Asks the beacon nodes to subscribe to the subnets of our sync committee members for an

@@ -46,6 +46,15 @@ impl<D: DutyProtocol> Workflow<D> {
     /// recipient change late, so their blocks may pay the previous address for some days.
     pub fn set_peer_clients(&mut self, clients: PeerClients) {
         self.clients = clients;
+        self.ignore_client_claims();
+    }
+
+    /// Only Hearth runs a cluster after Izar, so no peer can change our rules by naming another client.
+    pub(super) fn ignore_client_claims(&mut self) {
+        if self.spec.is_izar(self.current_slot) {
+            self.clients =
+                PeerClients { hearth: self.cluster.peers().collect(), other: BTreeSet::new() };
+        }
     }
 
     /// Whether every peer is known to run Hearth.
@@ -81,7 +90,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let proposed = if self.uses_charon_form() {
             Arc::new(whole.detach())
         } else {
-            // A bid has no envelope to shorten.
+            // Before Izar, a bid has nothing to shorten.
             whole.shortened(&self.spec.preset).map_or_else(|| Arc::clone(&whole), Arc::new)
         };
         if let Some(active) = self.active_duties.get_mut(&duty) {

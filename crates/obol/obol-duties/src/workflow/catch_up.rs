@@ -11,7 +11,7 @@ use hearth_types::{Duty, DutyKind, OperatorIndex, Slot, UnixMillis};
 
 use super::active_duty::ActiveDuty;
 use super::{Output, Workflow};
-use crate::{ConsensusMessage, DutyProtocol, PartialSet};
+use crate::{ConsensusMessage, DutyProtocol, PartialSet, SignatureParts};
 
 /// How often one peer is caught up in a slot. A peer often connects through a relay first, and
 /// directly a moment later. If it connects more often than that, it has to wait for the next slot.
@@ -24,6 +24,7 @@ pub(super) struct SentMessages {
     /// because a PREPARE is useless to a peer that has missed our proposal.
     votes: Vec<ConsensusMessage>,
     pub(super) partials: Vec<PartialSet>,
+    pub(super) parts: Vec<SignatureParts>,
     /// Whether we have sent a COMMIT in any round.
     pub(super) has_committed: bool,
 }
@@ -72,10 +73,11 @@ impl CatchUps {
 impl ActiveDuty {
     /// Whether a peer may still need our messages in `slot`. We publish the result of a consensus
     /// ourselves. The peer needs any other group signature for its own work, until the duty's slot
-    /// is over.
+    /// is over. After Izar, that includes a block that it holds, and the preferences.
     fn is_open(&self, duty: Duty, slot: Slot) -> bool {
         match self.agreement {
-            Some(_) => self.progress.combined_count < self.members.len(),
+            Some(_) if self.progress.combined_count < self.members.len() => true,
+            Some(_) => self.parts.has_task() && duty.slot >= slot,
             None => duty.slot >= slot,
         }
     }
@@ -100,9 +102,10 @@ impl<D: DutyProtocol> Workflow<D> {
                 continue;
             }
 
-            let SentMessages { votes, partials, .. } = &active.sent;
+            let SentMessages { votes, partials, parts, .. } = &active.sent;
             out.extend(votes.iter().map(|vote| Output::RepeatConsensus(peer, vote.clone())));
             out.extend(partials.iter().map(|set| Output::RepeatPartials(peer, set.clone())));
+            out.extend(parts.iter().map(|parts| Output::RepeatParts(peer, parts.clone())));
 
             if duty.kind == DutyKind::Payload && !active.being_signed.is_empty() {
                 out.push(Output::RepeatEnvelopeRequest(peer, duty.slot));

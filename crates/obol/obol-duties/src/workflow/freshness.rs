@@ -23,7 +23,8 @@ pub(super) fn heads_of(value: &AgreedValue) -> Vec<Root> {
             heads
         }
         AgreedValue::Block(_, block) => vec![block.header.parent_root],
-        AgreedValue::PayloadAttestations(_)
+        AgreedValue::Preferences(..)
+        | AgreedValue::PayloadAttestations(_)
         | AgreedValue::Aggregates(_)
         | AgreedValue::Contributions(_) => Vec::new(),
     }
@@ -76,6 +77,24 @@ impl<D> Workflow<D> {
         let newest = other_heads
             .find_map(|head| self.heads.superseding_slot(head, first_unusable_slot(duty)))?;
         Some(format!("its beacon node is behind: ours has the block of slot {newest}"))
+    }
+
+    /// Objects to attestations that leave out one of our attesters, from Izar on. The leader's beacon
+    /// node may just know other duties, so this also ends once it's the last operator's turn.
+    pub(super) fn omission_objection(
+        &self,
+        duty: Duty,
+        round: Round,
+        proposed: &AgreedValue,
+    ) -> Option<String> {
+        let AgreedValue::Attestations(attestations) = proposed else { return None };
+        if !self.spec.is_izar(duty.slot) || round.get() >= u64::from(self.cluster.operators) {
+            return None;
+        }
+
+        let mut attesters = self.schedule.attesters(duty.slot)?.keys();
+        let omitted = attesters.find(|validator| !attestations.contains_key(validator))?;
+        Some(format!("it omits validator {}", omitted.abbreviated()))
     }
 
     /// Whether this message is our proposal for the first round, and our head is out of date. We

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use hearth_crypto::SlotOutcome;
 use hearth_duties::{Announcement, BeaconRequest, DutyEvent, DutyMessage};
 use hearth_types::{
-    Duty, DutyKind, OperatorIndex, SignedObject, Slot, UnixMillis, is_aggregator,
+    Duty, DutyKind, OperatorIndex, SignedObject, Slot, UnixMillis, ValidatorPubkey, is_aggregator,
     is_sync_aggregator,
 };
 
@@ -53,6 +53,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let share = self.cluster.me.share();
         let mut by_subcommittee = BTreeMap::<u64, Vec<Partial>>::new();
         let mut refused = Vec::new();
+        let mut signed_for = Vec::new();
         for ClientSigned { validator, message, signature } in signed {
             let signature = match signature {
                 Ok(signature) => signature,
@@ -62,10 +63,7 @@ impl<D: DutyProtocol> Workflow<D> {
                 }
             };
 
-            if duty.kind == DutyKind::Attester {
-                let last = self.last_attested.entry(validator).or_default();
-                *last = self.spec.epoch_of(duty.slot).max(*last);
-            }
+            signed_for.push(validator);
 
             let subcommittee = DutyMember::from_message(validator, &message).subcommittee;
             let partial = Partial { validator, share, message, signature };
@@ -93,6 +91,9 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         active.sent.partials.extend(sets.iter().cloned());
 
+        for validator in signed_for {
+            self.record_own_signature(duty, validator);
+        }
         for (validator, reason) in refused {
             self.record_refusal(duty, validator, reason.to_string(), out);
         }
@@ -107,6 +108,13 @@ impl<D: DutyProtocol> Workflow<D> {
         // The signer is free for the next selection in the queue.
         if aggregation_prepared_by(duty.kind).is_some() {
             self.begin_next_selection(now, out);
+        }
+    }
+
+    pub(super) fn record_own_signature(&mut self, duty: Duty, validator: ValidatorPubkey) {
+        if duty.kind == DutyKind::Attester {
+            let last = self.last_attested.entry(validator).or_default();
+            *last = self.spec.epoch_of(duty.slot).max(*last);
         }
     }
 
@@ -192,15 +200,13 @@ impl<D: DutyProtocol> Workflow<D> {
 
         active.progress.combined_count += group_signatures.len();
         if !group_signatures.is_empty() {
-            let after_ms = now.millis_since(active.due);
             active.last_combined_at = Some(now);
             self.store_prerequisites(now, duty, &group_signatures, out);
             if needs_submission(duty.kind) {
-                out.push(Output::Report(DutyEvent::Completed {
-                    duty,
-                    validators: group_signatures.len(),
-                    after_ms,
-                }));
+                let widen = |GroupSignature { member, message, signature }: GroupSignature| {
+                    GroupSignature { member, message, signature: signature.into() }
+                };
+                let group_signatures = group_signatures.into_iter().map(widen).collect();
                 self.submit(now, duty, group_signatures, out);
             }
         }
@@ -233,7 +239,7 @@ impl<D: DutyProtocol> Workflow<D> {
         match duty.kind {
             DutyKind::Randao => {
                 if let Some(reveal) = group_signatures.first() {
-                    self.prerequisites.randao_reveals.insert(slot, reveal.signature);
+                    self.prerequisites.randao_reveals.insert(slot, reveal.signature.into());
                 }
                 self.ask_for_block(now, slot, out);
             }
@@ -251,9 +257,9 @@ impl<D: DutyProtocol> Workflow<D> {
                     }
                 }
             }
-            DutyKind::ProposerPreferences => self.store_preferences(slot, group_signatures, out),
+
             DutyKind::BuilderAuth => {
-                self.store_preferences(slot, group_signatures, out);
+                self.store_builder_requests(slot, group_signatures, out);
                 self.ask_for_block(now, slot, out);
             }
             DutyKind::BuilderRegistration => self.store_registrations(slot, group_signatures, out),

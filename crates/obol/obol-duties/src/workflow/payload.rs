@@ -39,7 +39,10 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) {
         let is_active = |kind| self.active_duties.contains_key(&Duty { slot, kind });
-        if !is_active(DutyKind::Proposer) && !is_active(DutyKind::Payload) {
+        // After Izar, no validator client signs.
+        if self.spec.is_izar(slot)
+            || (!is_active(DutyKind::Proposer) && !is_active(DutyKind::Payload))
+        {
             return;
         }
 

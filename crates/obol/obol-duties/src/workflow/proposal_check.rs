@@ -11,9 +11,13 @@ use std::collections::BTreeSet;
 
 use hearth_duties::{BeaconRequest, DutyEvent, Signable};
 use hearth_qbft::Round;
-use hearth_types::{AttestationData, Duty, DutyKind, Slot, UnixMillis, ValidatorPubkey};
+use hearth_types::{
+    AttestationData, Duty, DutyKind, Proposal, ProposerPreferences, Slot, UnixMillis,
+    ValidatorPubkey,
+};
 
 use super::active_duty::ActiveDuty;
+use super::agreed_preferences::preferences_objection;
 use super::{Alarm, CheckReply, CheckRequest, LeaderMismatchPolicy, Objection, Output, Workflow};
 use crate::value_checks::{
     describe_difference, payment_violation, signable_attestations, validity_objection,
@@ -46,6 +50,8 @@ pub(super) struct PendingPrepare {
     attestations_to_match: BTreeSet<AttestationData>,
     /// The proposed payload statuses, which must match the one that our own beacon node reports.
     statuses_to_match: BTreeSet<crate::PayloadVote>,
+    /// The proposed preferences, which must match our own.
+    preferences_to_match: Option<ProposerPreferences>,
     /// Whether the signer would sign the value.
     is_signable: bool,
     /// Whether our beacon nodes have contradicted the value. This is only reported the first time.
@@ -138,9 +144,11 @@ impl<D: DutyProtocol> Workflow<D> {
             }
         };
 
-        if let Some(reason) = self.staleness_objection(duty, round, &proposed) {
+        let staleness = self.staleness_objection(duty, round, &proposed);
+        if let Some(reason) = staleness.or_else(|| self.omission_objection(duty, round, &proposed))
+        {
             out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
-            // The value won't get any fresher, so end the round now and leave the time to the next
+            // The value won't get any better, so end the round now and leave the time to the next
             // leader.
             return out.push(end_round);
         }
@@ -173,12 +181,22 @@ impl<D: DutyProtocol> Workflow<D> {
             return Some(reason);
         }
 
-        let AgreedValue::Block(validator, block) = proposed else { return None };
+        let (AgreedValue::Block(validator, _) | AgreedValue::Preferences(validator, _)) = proposed
+        else {
+            return None;
+        };
 
         // The payment was checked against the fee recipient of the validator that the value names.
         let proposer = self.schedule.proposer(slot);
         if self.spec.is_gloas(slot) && proposer.is_some_and(|it| it.pubkey != *validator) {
             return Some("another validator proposes in this slot".into());
+        }
+
+        let AgreedValue::Block(_, block) = proposed else { return None };
+        if self.spec.is_izar(slot)
+            && let Some(reason) = self.short_block_objection(block)
+        {
+            return Some(reason);
         }
 
         // Among Hearth nodes, the fee recipient is checked before the vote.
@@ -196,6 +214,25 @@ impl<D: DutyProtocol> Workflow<D> {
         None
     }
 
+    /// Objects to an Izar block that the chain would refuse, because it would waste the leaf. A leader
+    /// can do that with the state root too, so we don't wait for a reveal that we lack.
+    fn short_block_objection(&self, block: &Proposal) -> Option<String> {
+        let slot = block.header.slot;
+        let preset = &self.spec.preset;
+        if self.schedule.proposer(slot).map(|it| it.validator_index)
+            != Some(block.header.proposer_index)
+        {
+            return Some("the block names another proposer".to_owned());
+        }
+
+        let own_reveal = self.prerequisites.randao_reveals.get(&slot);
+        if own_reveal.is_some_and(|own| block.randao_root(preset) != Some(own.root())) {
+            return Some("the block has another RANDAO reveal".to_owned());
+        }
+
+        block.check_body(preset).err().map(|error| error.to_string())
+    }
+
     /// Holds our PREPARE until the signer and our beacon nodes have confirmed the value.
     fn hold_prepare(
         &mut self,
@@ -210,6 +247,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
 
         let mut statuses_to_match = BTreeSet::new();
+        let mut preferences_to_match = None;
         let mut messages = Vec::new();
         match proposed {
             AgreedValue::Attestations(_) => {
@@ -222,6 +260,7 @@ impl<D: DutyProtocol> Workflow<D> {
             AgreedValue::PayloadAttestations(statuses) => {
                 statuses_to_match = statuses.values().copied().collect()
             }
+            AgreedValue::Preferences(_, preferences) => preferences_to_match = Some(*preferences),
             AgreedValue::Aggregates(_) | AgreedValue::Contributions(_) => {}
         }
 
@@ -232,6 +271,7 @@ impl<D: DutyProtocol> Workflow<D> {
             draft,
             attestations_to_match,
             statuses_to_match,
+            preferences_to_match,
             is_signable,
             is_contradicted: false,
         });
@@ -378,6 +418,9 @@ impl<D: DutyProtocol> Workflow<D> {
                 return;
             }
             Some("our beacon node sees another block or payload".to_owned())
+        } else if let Some(proposed) = pending.preferences_to_match {
+            let Some(own) = active.own_preferences else { return };
+            preferences_objection(own, proposed, round, self.cluster.operators)
         } else if pending.attestations_to_match.is_empty() {
             None
         } else {

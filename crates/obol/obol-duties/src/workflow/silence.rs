@@ -6,6 +6,7 @@
 use hearth_types::{Duty, DutyKind};
 
 use super::{Input, Output, Workflow};
+use crate::{SplitRequest, SplitStep};
 
 impl<D> Workflow<D> {
     /// Begins a drill with the next slot, or ends it at once.
@@ -33,6 +34,12 @@ impl<D> Workflow<D> {
             Output::SendConsensus(draft) => !self.is_silent_about(draft.duty),
             Output::RepeatConsensus(_, message) => !self.is_silent_about(message.duty),
             Output::Sign(request) => !self.is_silent_about(request.duty),
+            Output::Split(SplitRequest { duty, step: SplitStep::FirstRound(..), .. }) => {
+                !self.is_silent_about(*duty)
+            }
+            Output::SendParts(parts) | Output::RepeatParts(_, parts) => {
+                !self.is_silent_about(parts.duty)
+            }
             Output::SendPartials(set) | Output::RepeatPartials(_, set) => {
                 !self.is_silent_about(set.duty)
             }

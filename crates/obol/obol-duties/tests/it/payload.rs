@@ -153,7 +153,11 @@ pub(crate) fn handover(block: &Proposal) -> PayloadHandover {
     let signed =
         NonSlashableMessage::Payload { slot: slot(SLOT), root: block.payload.unwrap().root };
     let signature = group_signature_of(0, &signed.signing_root(&spec()).unwrap());
-    PayloadHandover { slot: slot(SLOT), contents: Arc::clone(&block.bytes), signature }
+    PayloadHandover {
+        slot: slot(SLOT),
+        contents: Arc::clone(&block.bytes),
+        signature: signature.into(),
+    }
 }
 
 /// The operators that get `block(1)` to publish.
@@ -220,7 +224,7 @@ fn peer_only_publishes_the_decided_payload_with_its_signature_and_blobs() {
         ),
         (
             "no signature",
-            PayloadHandover { signature: SignatureBytes::new([0; 96]), ..valid.clone() },
+            PayloadHandover { signature: SignatureBytes::new([0; 96]).into(), ..valid.clone() },
         ),
     ] {
         let mut us = with_own_block();

@@ -19,6 +19,7 @@ use hearth_monitor::{NodeEvent, Observer};
 use hearth_obol::wire::contents::{
     CONTENTS_FRAME_BYTES, CONTENTS_PROTOCOL, CONTENTS_REQUEST_PROTOCOL, REQUEST_FRAME_BYTES,
 };
+use hearth_obol::wire::parts::{PARTS_FRAME_BYTES, PARTS_PROTOCOL};
 use hearth_obol::wire::payload_exchange::{PAYLOAD_FRAME_BYTES, PAYLOAD_PROTOCOL};
 use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL};
 use hearth_obol::wire::signing_history::{LEDGER_PROTOCOL, signing_history_frame_bytes};
@@ -76,7 +77,7 @@ pub struct ObolServices {
 
 /// The network protocols for duties, infosync and the signing history. Some size limits depend on
 /// the number of validators. [`PeerProtocols`] has the remaining protocols.
-pub(super) fn protocols(validators: usize) -> [Protocol; 8] {
+pub(super) fn protocols(validators: usize) -> [Protocol; 9] {
     use Pattern::{Download, OneWay, OneWayCompressed, RequestResponse};
     let download =
         Download { max_request_bytes: REQUEST_FRAME_BYTES, timeout: CONTENTS_REQUEST_TIMEOUT };
@@ -84,6 +85,7 @@ pub(super) fn protocols(validators: usize) -> [Protocol; 8] {
         (CONSENSUS_PROTOCOL, CONSENSUS_FRAME_BYTES, OneWayCompressed),
         (PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
         (NEW_PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
+        (PARTS_PROTOCOL, PARTS_FRAME_BYTES, OneWay),
         (PAYLOAD_PROTOCOL, PAYLOAD_FRAME_BYTES, OneWayCompressed),
         (CONTENTS_PROTOCOL, CONTENTS_FRAME_BYTES, OneWay),
         (CONTENTS_REQUEST_PROTOCOL, CONTENTS_FRAME_BYTES, download),
@@ -221,6 +223,7 @@ impl OpenCluster {
             attests_early: early_votes,
         };
 
+        let (_splits_sender, splits) = tokio::sync::watch::channel(Default::default());
         let driver = Driver {
             workflow: Workflow::new(
                 cluster.clone(),
@@ -238,6 +241,7 @@ impl OpenCluster {
             network: Network::new(host, network, operator_count),
             contents_requests: ContentsRequests::default(),
             signing_thread: signing,
+            splits,
             task_monitor,
             validator_client: client,
             task_results: results,

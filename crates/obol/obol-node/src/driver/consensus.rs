@@ -7,6 +7,7 @@ use hearth_crypto::Verified;
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::wire::ConsensusCodec;
 use hearth_obol_duties::{ConsensusDraft, ConsensusGuard, ConsensusMessage};
+use hearth_types::ChainSpec;
 
 /// What the event loop needs to take part in consensus.
 pub(crate) struct Consensus {
@@ -23,10 +24,11 @@ impl Consensus {
     /// to process. Returns `None` if the guard doesn't allow the message, or if it's invalid.
     pub(super) fn sign(
         &mut self,
+        spec: &ChainSpec,
         draft: ConsensusDraft,
         key: &NodeKey,
     ) -> Option<(Vec<u8>, Verified<ConsensusMessage>)> {
-        let checked = match self.guard.check(draft) {
+        let checked = match self.guard.check(spec, draft) {
             Ok(checked) => checked,
             Err(denied) => {
                 tracing::debug!(silent = %denied, "consensus message not sent");

@@ -1,5 +1,5 @@
 //! Moves the payload of a block that was decided in its short form: to a validator client that has
-//! to sign it, or to a peer that should publish it.
+//! to sign it, or to a peer that should publish it. From Izar on, the block may go to a peer too.
 
 use hearth_obol::wire::payload_exchange::{PAYLOAD_PROTOCOL, PayloadMessage};
 use hearth_obol_duties::{Input, PayloadHandover};
@@ -31,6 +31,11 @@ impl Driver {
         self.network.send(&[to], PAYLOAD_PROTOCOL, PayloadMessage::Handover(handover).encode());
     }
 
+    pub(super) fn hand_over_block(&self, to: OperatorIndex, handover: PayloadHandover) {
+        tracing::info!(slot = %handover.slot, peer = %to, "block not accepted, passing it to peer");
+        self.network.send(&[to], PAYLOAD_PROTOCOL, PayloadMessage::Block(handover).encode());
+    }
+
     pub(super) fn send_envelope(&self, to: OperatorIndex, block: &Proposal) {
         let (_, Some(envelope)) = block.block_and_envelope() else { return };
         let message = PayloadMessage::Envelope(block.header.slot, envelope.to_vec());
@@ -52,6 +57,9 @@ impl Driver {
             }
             Ok(PayloadMessage::Handover(handover)) => {
                 return Some(Input::PayloadHandedOver { from, handover });
+            }
+            Ok(PayloadMessage::Block(handover)) => {
+                return Some(Input::BlockHandedOver { from, handover });
             }
             Err(error) => self.report_invalid_message(from, PAYLOAD_PROTOCOL, &error),
         }

@@ -17,7 +17,7 @@ use crate::peer_protocols::duplicate_node_message;
 
 /// Why this node doesn't pass a request to the signer.
 #[derive(Clone, Copy, Debug, Error)]
-enum ReasonNotToSign {
+pub(super) enum ReasonNotToSign {
     /// A duplicate node is running as the same operator, so this one has stopped signing.
     #[error("{}", duplicate_node_message())]
     DuplicateNode,
@@ -66,7 +66,7 @@ impl Driver {
     }
 
     /// Why this node refuses to sign for a duty, before the signing history is even consulted.
-    fn reason_not_to_sign(&self, duty: Duty) -> Option<ReasonNotToSign> {
+    pub(super) fn reason_not_to_sign(&self, duty: Duty) -> Option<ReasonNotToSign> {
         if self.may_have_duplicate() {
             return Some(ReasonNotToSign::DuplicateNode);
         }

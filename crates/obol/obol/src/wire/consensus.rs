@@ -242,7 +242,8 @@ impl ConsensusCodec {
 
         let message = self.parse_vote(message).map_err(ConsensusRejection::Message)?;
         gate.admit_consensus(message.duty)?;
-        if !agrees_on(message.duty.kind) {
+        // Preferences have a consensus from Izar on.
+        if !agrees_on(message.duty.kind) && message.duty.kind != DutyKind::ProposerPreferences {
             return Err(ConsensusRejection::NotPerformed(message.duty));
         }
         let message = self.verify(message).map_err(ConsensusRejection::Message)?;

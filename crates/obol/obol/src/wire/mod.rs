@@ -29,6 +29,7 @@ mod hash;
 pub mod key_shares;
 pub mod notes;
 pub mod partial;
+pub mod parts;
 mod payload;
 pub mod payload_exchange;
 mod peerinfo;
@@ -46,6 +47,7 @@ pub mod switch;
 #[path = "../../tests/it/wire/support.rs"]
 mod testing;
 pub mod timing;
+pub mod trial;
 pub mod value;
 
 use hearth_obol_duties::{AgreedValue, DutyProtocol, MalformedValue, Timer, Value};
@@ -90,8 +92,7 @@ const BLOCK_BYTES: usize = CONSENSUS_FRAME_BYTES;
 /// Length limit of a peerinfo message.
 pub const PEERINFO_FRAME_BYTES: usize = 1 << 20;
 
-/// Whether this version uses consensus for such duties. Other consensus messages are dropped
-/// without decoding.
+/// Whether this version uses consensus for such duties in every fork that has them.
 pub const fn agrees_on(kind: DutyKind) -> bool {
     matches!(
         kind,

@@ -1,10 +1,11 @@
 //! The messages that move a decided block's payload between nodes: to a validator client that can't
-//! sign the short form, or to a peer that publishes it in its holder's place.
+//! sign the short form, or to a peer that publishes it in its holder's place. From Izar on, the same
+//! goes for the block.
 //!
 //! Source: hearth.md 15.
 
 use hearth_obol_duties::PayloadHandover;
-use hearth_types::{SignatureBytes, Slot};
+use hearth_types::{Slot, ValidatorSignature};
 use prost::Message as _;
 use thiserror::Error;
 
@@ -23,6 +24,8 @@ pub enum PayloadMessage {
     Envelope(Slot, Vec<u8>),
     /// A signed payload to publish. **Not checked.**
     Handover(PayloadHandover),
+    /// A signed block to publish. **Not checked.**
+    Block(PayloadHandover),
 }
 
 /// The bytes aren't a [`PayloadMessage`].
@@ -40,36 +43,43 @@ struct PayloadProto {
     contents: Vec<u8>,
     #[prost(bytes = "vec", tag = "4")]
     signature: Vec<u8>,
+    #[prost(bool, tag = "5")]
+    is_block: bool,
 }
 
 impl PayloadMessage {
     /// Encodes the message.
     pub fn encode(self) -> Vec<u8> {
         let about = |slot: Slot| PayloadProto { slot: slot.get(), ..PayloadProto::default() };
+        let passed = |PayloadHandover { slot, contents, signature }, is_block| PayloadProto {
+            contents: contents.to_vec(),
+            signature: signature.as_bytes().to_vec(),
+            is_block,
+            ..about(slot)
+        };
         let proto = match self {
             Self::Request(slot) => about(slot),
             Self::Envelope(slot, envelope) => PayloadProto { envelope, ..about(slot) },
-            Self::Handover(PayloadHandover { slot, contents, signature }) => PayloadProto {
-                contents: contents.to_vec(),
-                signature: signature.as_bytes().to_vec(),
-                ..about(slot)
-            },
+            Self::Handover(handover) => passed(handover, false),
+            Self::Block(handover) => passed(handover, true),
         };
+
         proto.encode_to_vec()
     }
 
     /// Decodes a peer's message.
     pub fn decode(frame: &[u8]) -> Result<Self, UndecodablePayloadMessage> {
-        let PayloadProto { slot, envelope, contents, signature } =
+        let PayloadProto { slot, envelope, contents, signature, is_block } =
             PayloadProto::decode(frame).map_err(|_| UndecodablePayloadMessage)?;
         let slot = Slot::new(slot);
 
         if !contents.is_empty() {
-            let signature = signature.try_into().map_err(|_| UndecodablePayloadMessage)?;
-            let signature = SignatureBytes::new(signature);
-            let contents = contents.into();
-            return Ok(Self::Handover(PayloadHandover { slot, contents, signature }));
+            let signature =
+                ValidatorSignature::from_bytes(&signature).ok_or(UndecodablePayloadMessage)?;
+            let handover = PayloadHandover { slot, contents: contents.into(), signature };
+            return Ok(if is_block { Self::Block(handover) } else { Self::Handover(handover) });
         }
+
         Ok(if envelope.is_empty() { Self::Request(slot) } else { Self::Envelope(slot, envelope) })
     }
 }
@@ -83,10 +93,11 @@ mod tests {
         let handover = PayloadHandover {
             slot: Slot::new(5),
             contents: [7, 8].into(),
-            signature: SignatureBytes::new([9; 96]),
+            signature: hearth_types::SignatureBytes::new([9; 96]).into(),
         };
         let handed_over = [&[0x08, 5, 0x1a, 2, 7, 8, 0x22, 96][..], &[9; 96]].concat();
         for (message, bytes) in [
+            (PayloadMessage::Block(handover.clone()), &[&handed_over[..], &[0x28, 1]].concat()[..]),
             (PayloadMessage::Handover(handover), &handed_over[..]),
             (PayloadMessage::Request(Slot::new(300)), &[0x08, 0xac, 0x02][..]),
             (PayloadMessage::Envelope(Slot::new(5), vec![7, 8]), &[0x08, 5, 0x12, 2, 7, 8]),

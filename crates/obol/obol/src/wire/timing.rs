@@ -34,7 +34,8 @@ const HEARTH_BLOCK_EXTENSION_MS: u64 = 500;
 ///
 /// Round `r` ends `r` seconds after the duty is due, and half a second later for block proposals.
 /// If the leader's proposal arrives during the round, the timer is set again ([`Arming::Again`])
-/// and this time is doubled. From Gloas on, both kinds of attestation follow another schedule, and
+/// and this time is doubled. From Gloas on, both kinds of attestation follow another schedule,
+/// as do Izar's preferences from the start of their consensus, and
 /// blocks have `block_round_deadline`. Deadlines are computed from genesis rather than from
 /// received messages, so the nodes' clocks keep them in step.
 ///
@@ -47,7 +48,10 @@ pub fn round_deadline(spec: &ChainSpec, duty: Duty, timer: Timer) -> UnixMillis 
     // The time from the duty being due to the end of the round, and the extra time that the round
     // gets once the leader's proposal has arrived.
     let (length, extension) = match (duty.kind, spec.is_gloas(duty.slot)) {
-        (DutyKind::Attester | DutyKind::PayloadAttestation, true) => {
+        (
+            DutyKind::Attester | DutyKind::PayloadAttestation | DutyKind::ProposerPreferences,
+            true,
+        ) => {
             // Three rounds of a second, then each is a second longer than the one before.
             let this_round_s = round.saturating_sub(2).max(1);
             let total_s = round
@@ -60,7 +64,9 @@ pub fn round_deadline(spec: &ChainSpec, duty: Duty, timer: Timer) -> UnixMillis 
     };
 
     let extra = if timer.arming == Arming::Again { extension } else { 0 };
-    spec.due(duty).saturating_add(length).saturating_add(extra)
+    let is_ahead = duty.kind == DutyKind::ProposerPreferences;
+    let from = if is_ahead { spec.start(duty) } else { spec.due(duty) };
+    from.saturating_add(length).saturating_add(extra)
 }
 
 /// Deadline of a block's consensus round from Gloas on. In a mixed cluster, a proposal extends its

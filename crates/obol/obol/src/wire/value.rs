@@ -17,8 +17,8 @@ use std::sync::Arc;
 
 use hearth_obol_duties::{AgreedValue, Digest, MalformedValue, PayloadVote, Value};
 use hearth_types::{
-    AggregatedAttestation, ChainSpec, Duty, DutyKind, ForkName, PayloadStatus, Proposal, Root,
-    SYNC_SUBCOMMITTEES, SyncContribution, ValidatorPubkey,
+    AggregatedAttestation, BlockForm, ChainSpec, Duty, DutyKind, ForkName, PayloadStatus, Proposal,
+    ProposerPreferences, Root, SYNC_SUBCOMMITTEES, SyncContribution, ValidatorPubkey,
 };
 use prost::Message as _;
 use ssz::{Decode as _, Encode as _};
@@ -67,6 +67,9 @@ pub fn encode(spec: &ChainSpec, value: &AgreedValue) -> Value {
             .map(|(key, agreed)| (write_key(key), attester::encode_agreed(agreed)))
             .collect(),
         AgreedValue::Block(key, block) => BTreeMap::from([(write_key(key), encode_block(block))]),
+        AgreedValue::Preferences(key, preferences) => {
+            BTreeMap::from([(write_key(key), preferences.as_ssz_bytes())])
+        }
         AgreedValue::Aggregates(aggregates) => aggregates
             .iter()
             .map(|(key, aggregate)| (write_key(key), encode_aggregate(spec, aggregate)))
@@ -98,7 +101,13 @@ fn encode_block(block: &Proposal) -> Vec<u8> {
 
 /// Decodes a block in either envelope, whichever one this node would use itself.
 fn decode_block(spec: &ChainSpec, duty: Duty, bytes: &[u8]) -> Result<Proposal, Malformed> {
-    if spec.is_gloas(duty.slot) && split_flagged(bytes).is_none() {
+    if spec.is_izar(duty.slot) {
+        let envelope = ProposalEnvelope::decode(bytes)?;
+        if envelope.form != BlockForm::Short {
+            return Err(Malformed::Rule("from Izar on, a block must be in the short form"));
+        }
+        envelope.read(spec)
+    } else if spec.is_gloas(duty.slot) && split_flagged(bytes).is_none() {
         GloasEnvelope::decode(bytes)?.read_detached(spec)
     } else {
         ProposalEnvelope::decode(bytes)?.read(spec)
@@ -215,6 +224,17 @@ pub fn decode(spec: &ChainSpec, duty: Duty, value: &Value) -> Result<AgreedValue
                 return Err(malformed("the validators have different statuses".into()));
             }
             Ok(AgreedValue::PayloadAttestations(votes))
+        }
+        DutyKind::ProposerPreferences if spec.is_izar(duty.slot) => {
+            let read = |bytes: &[u8]| {
+                ProposerPreferences::from_ssz_bytes(bytes)
+                    .map_err(|_| Malformed::Ssz("proposer preferences"))
+            };
+            let mut entries = decode_each(duty, entries, read)?.into_iter();
+            let (Some((key, preferences)), None) = (entries.next(), entries.next()) else {
+                return Err(malformed("a slot has one proposer".into()));
+            };
+            Ok(AgreedValue::Preferences(key, preferences))
         }
         _ => Err(malformed("such duties have no consensus".into())),
     }

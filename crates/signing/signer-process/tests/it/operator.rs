@@ -141,7 +141,9 @@ impl Operator {
         task: &SplitTask,
         now: u64,
     ) -> Result<Vec<u8>, SplitRefusal> {
-        Ok(self.ask(Round1 { split: dealt.name, task: task.clone(), now: time(now) })?.0)
+        Ok(self
+            .ask(Round1 { split: dealt.name, task: task.clone(), now: time(now), decision: None })?
+            .0)
     }
 
     pub(crate) fn round_2(
@@ -152,7 +154,8 @@ impl Operator {
         others: &Parts,
     ) -> Result<SecondRound, SplitRefusal> {
         let others = others.iter().map(|(operator, parts)| (*operator, HexBytes(parts.clone())));
-        let request = Round1 { split: dealt.name, task: task.clone(), now: time(now) };
+        let request =
+            Round1 { split: dealt.name, task: task.clone(), now: time(now), decision: None };
         self.ask(Round2(request, others.collect()))
     }
 

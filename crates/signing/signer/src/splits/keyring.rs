@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 
 use hearth_slashing::leaves::LeafPermit;
-use hearth_types::{ChainSpec, Root};
-use hearth_xmss::split::{Description, Parts, SecondRound, SplitSigner};
+use hearth_types::{ChainSpec, RandaoReveal, Root, Slot};
+use hearth_xmss::split::{Description, Parts, SecondRound, SplitError, SplitSigner};
 use rand::CryptoRng;
 
 use super::stored::signer_for;
@@ -89,6 +89,17 @@ impl SplitKeyring {
     /// Checks the VRF cache against the description, and that the share's seed leads to its root.
     pub fn check_vrf(&self, split: Root, cache: Option<&[u8]>) -> Result<(), SplitRefusal> {
         Ok(self.signer(split)?.vrf_tree(cache).map(drop)?)
+    }
+
+    /// The RANDAO reveal for a slot. It uses no leaf, so it needs no permit.
+    pub fn reveal(
+        &self,
+        split: Root,
+        slot: Slot,
+        cache: Option<&[u8]>,
+    ) -> Result<RandaoReveal, SplitRefusal> {
+        let tree = self.signer(split)?.vrf_tree(cache)?;
+        Ok(tree.prove(slot).map_err(SplitError::from)?.into())
     }
 
     pub fn set_commitments(&mut self, split: Root, commitments: &[u8]) -> Result<(), SplitRefusal> {

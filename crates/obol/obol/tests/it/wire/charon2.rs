@@ -280,7 +280,8 @@ impl Vectors {
 
         let draft = UnsignedMessage { vote, justification: Vec::new() };
         let draft = ConsensusDraft { duty, draft, values: received.values };
-        let checked = ConsensusGuard::default().check(draft).unwrap();
+        let checked =
+            ConsensusGuard::default().check(&chain_spec(ForkName::Gloas, 32), draft).unwrap();
         let (signed, _) = codec.encode(&checked, &self.node_keys[vote.from.position()]).unwrap();
         assert_eq!(signed, frame);
 

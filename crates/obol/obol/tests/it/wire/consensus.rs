@@ -844,7 +844,7 @@ impl RawVote {
 /// Marks a draft as checked.
 fn checked(draft: ConsensusDraft) -> CheckedDraft {
     let mut guard = ConsensusGuard::default();
-    guard.check(draft).unwrap()
+    guard.check(&hearth_testkit::chain_spec(hearth_types::ForkName::Fulu, 32), draft).unwrap()
 }
 
 /// Round change of operator 4, which saw operators 1 to 3 prepare a value in round 1.

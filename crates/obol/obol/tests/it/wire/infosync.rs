@@ -120,7 +120,10 @@ impl World {
                 Output::Agreed(agreed) => self.agreed[position].push(agreed),
                 Output::Ignored(reason) => panic!("{reason}"),
                 Output::Broadcast(draft) => {
-                    let checked_draft = self.guard.check(draft).unwrap();
+                    let checked_draft = self
+                        .guard
+                        .check(&hearth_testkit::chain_spec(hearth_types::ForkName::Fulu, 32), draft)
+                        .unwrap();
                     let (bytes, own) =
                         self.consensus.encode(&checked_draft, &self.keys[position]).unwrap();
                     let via = operator(position);
