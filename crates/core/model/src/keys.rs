@@ -41,6 +41,14 @@ pub struct KeysReply {
     pub in_keychain: bool,
     /// The paths of the backups that are still where this node wrote them.
     pub backups: Vec<String>,
+    /// Whether a split of a key for Izar has become ready or been destroyed since the latest backup.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<bool>", optional))]
+    pub lacks_split: bool,
+    /// Those of `backups` that still have the share of a destroyed split.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<Vec<String>>", optional))]
+    pub old_split_backups: Vec<String>,
     /// Earlier key shares of the same validators, newest first.
     pub earlier: Vec<KeyGeneration>,
     /// The pending switch to new key shares, if there is one.

@@ -216,7 +216,7 @@ pub fn back_up(
     let sealed = seal(&whole.document, &passphrase).map_err(|reason| malformed(to, reason))?;
     create_atomically(to, &sealed, 0o600)?;
     let bytes = sealed.len() as u64;
-    old_shares::remember_backup(folder, to, bytes);
+    old_shares::remember_backup(folder, to, bytes, whole.facts.splits.clone());
 
     // The emergency sheet isn't encrypted, because the wallet's owner needs it when everything else
     // is lost. The backup succeeds even if the sheet can't be written.
@@ -325,6 +325,10 @@ pub fn restore(
     create_synced(&folder.join(RESTORED), BACKUP_MARK, 0o600)?;
     BackupNotes { made_ms: Some(whole.facts.made_ms), tested_ms: Some(clock::now().get()) }
         .save(&folder);
+    // Its splits need no new backup, and it has to be deleted once one of them is retired.
+    if !whole.facts.splits.is_empty() {
+        old_shares::remember_backup(&folder, file, whole.facts.bytes, whole.facts.splits.clone());
+    }
 
     draft.publish_folder(&folder, to, LOCK)?;
     if let Some(channels) = &whole.document.channels {

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hearth_crypto::k1::NodeKey;
-use hearth_home::folder::LOCK;
+use hearth_home::folder::{LOCK, home_of};
 use hearth_home::key_shares::KeyShareFolder;
-use hearth_home::{Installation, InstallationError};
+use hearth_home::{Installation, InstallationError, clock};
 pub use hearth_obol::change::{
     Change, ChangeMember, ChangePlan, ChangeRefusal, NewValidators, Participant, Removal, Role,
 };
@@ -23,8 +23,11 @@ use thiserror::Error;
 
 use crate::cluster_member::locked_validators;
 use crate::generation::Replacement;
+use crate::known_validators::KnownValidators;
 use crate::old_generation::is_being_replaced;
 use crate::shared_stake::StoredPlan;
+use crate::split_progress::is_too_late_to_change;
+use crate::used_leaves::has_splits;
 use crate::verify::{ClusterFileError, VerifyOptions};
 
 /// Reason why an operator cannot begin a change.
@@ -50,6 +53,9 @@ pub enum ChangeError {
     /// invitation ensures that.
     #[error("{}", text!("shared.folder.addOperators"))]
     SharedNewcomer,
+    /// The change would end the cluster's splits, with no time for new ones before Izar.
+    #[error("{}", text!("changeError.nearIzar"))]
+    NearIzar,
     /// The node key is not readable.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -84,10 +90,24 @@ pub fn plan_change(
         }
     }
 
+    refuse_near_izar(folder)?;
+
     let (lock, mut warnings) = options.usable_lock(&folder.join(LOCK))?;
     let plan = ChangePlan::new(lock, change, &options.networks())?;
     warnings.extend(plan.warning());
+    if has_splits(folder) {
+        warnings.push(text!("changeEffect.endsSplits"));
+    }
     Ok((plan, warnings))
+}
+
+/// Fails if a change would leave a validator of the cluster in `folder` without a split.
+pub fn refuse_near_izar(folder: &Path) -> Result<(), ChangeError> {
+    let izar = KnownValidators::load(home_of(folder)).izar;
+    if is_too_late_to_change(folder, izar, clock::now()) {
+        return Err(ChangeError::NearIzar);
+    }
+    Ok(())
 }
 
 /// Loads the node key and the existing key shares from this operator's `folder`. An operator who is

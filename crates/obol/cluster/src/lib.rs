@@ -84,6 +84,7 @@ mod report;
 mod shared_stake;
 mod show;
 mod signing_history;
+mod split_progress;
 mod stake_plan;
 mod used_leaves;
 mod verify;
@@ -97,7 +98,7 @@ pub use backup::{
 };
 pub use change::{
     Change, ChangeError, ChangeMember, ChangePlan, ChangeRefusal, NewValidators, Participant,
-    Removal, Role, join_change, plan_change,
+    Removal, Role, join_change, plan_change, refuse_near_izar,
 };
 pub use changed_folder::ChangedFolder;
 pub use check::{FileCheck, verify_file, verify_folder};
@@ -140,7 +141,8 @@ pub use known_validators::{KnownValidator, KnownValidators};
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_history::OldHistory;
 pub use old_shares::{
-    DestroyError, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,
+    DestroyError, backup_lacks_split, backups_of_retired_splits, destroy_key_shares,
+    destroy_unused_changes, discard_changes, known_backups,
 };
 pub use plan::{
     ClusterOptions, DEFINITION, DefinitionError, Planned, create_definition, read_definition,
@@ -153,7 +155,9 @@ pub use report::{ReportError, make_report, missing_notes, verify_report};
 pub use shared_stake::{SharedCluster, SharedStakeError, StoredPlan, left_shared_stakes};
 pub use show::{ClusterFacts, OperatorFacts, ValidatorFacts, fee_recipients, show, withdrawals};
 pub use signing_history::stopped_cluster;
+pub use split_progress::{SplitProgress, SplitsProgress, is_too_late_to_change};
 pub use stake_plan::{ChainStake, StakePlan, StakeState};
+pub use used_leaves::has_splits;
 pub use verify::{
     ClusterFileError, FileKind, VerifyOptions, read_bounded, read_lock, stated_lock_hash,
 };

@@ -4,6 +4,7 @@
 //! Old key shares stay valid forever. They become worthless once fewer than the threshold still
 //! exist.
 
+use std::collections::BTreeSet;
 use std::fs::{self, DirEntry, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -17,13 +18,14 @@ use hearth_model::keys::DestroyOldSharesReply;
 use hearth_signer::folder::{FOLDER_NAME, is_key_share_file};
 use hearth_signer::splits::SplitFolder;
 use hearth_text::text;
-use hearth_types::LockHash;
+use hearth_types::{LockHash, Root};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::generation::{
     CONFIRMED_MARKER, PreviousCluster, Replacement, hide_lock, previous_clusters, replaced_clusters,
 };
+use crate::split_progress::SplitsProgress;
 use crate::used_leaves::inherit_and_log;
 
 /// The text that every backup file starts with.
@@ -46,6 +48,9 @@ struct KnownBackup {
     /// The file's first [`BACKUP_PREFIX_BYTES`]. Empty if an earlier version recorded this backup.
     #[serde(default)]
     start: String,
+    /// The splits of leanXMSS keys whose shares it has.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    splits: BTreeSet<Root>,
 }
 
 impl KnownBackup {
@@ -79,12 +84,12 @@ pub enum DestroyError {
 
 /// Records where a backup of `folder` was written, so that it can be destroyed later. If this
 /// fails, the user will have to delete that backup by hand.
-pub(crate) fn remember_backup(folder: &Path, path: &Path, bytes: u64) {
+pub(crate) fn remember_backup(folder: &Path, path: &Path, bytes: u64, splits: BTreeSet<Root>) {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let file = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES);
     let mut places = file.load().unwrap_or_default();
     places.retain(|known| known.path != path);
-    places.push(KnownBackup { start: start_of(&path).unwrap_or_default(), path, bytes });
+    places.push(KnownBackup { start: start_of(&path).unwrap_or_default(), path, bytes, splits });
     if let Err(error) = file.write(&places.split_off(places.len().saturating_sub(MAX_PLACES))) {
         tracing::warn!(%error, "cannot store the place of the backup");
     }
@@ -92,8 +97,30 @@ pub(crate) fn remember_backup(folder: &Path, path: &Path, bytes: u64) {
 
 /// Lists the backups of `folder` that still exist where they were written.
 pub fn known_backups(folder: &Path) -> Vec<PathBuf> {
-    let places = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES).load();
-    places.into_iter().flatten().filter(KnownBackup::exists).map(|known| known.path).collect()
+    remembered_backups(folder).filter(KnownBackup::exists).map(|known| known.path).collect()
+}
+
+/// Lists those of [`known_backups`] that have the share of a split that will never sign again.
+pub fn backups_of_retired_splits(folder: &Path) -> Vec<PathBuf> {
+    let progress = SplitsProgress::load(folder);
+    let has_retired =
+        |known: &KnownBackup| known.splits.iter().any(|split| progress.of(*split).is_retired);
+    let old = remembered_backups(folder).filter(|known| has_retired(known) && known.exists());
+    old.map(|known| known.path).collect()
+}
+
+/// Whether the latest backup lacks a split that's ready, or has one that's retired.
+pub fn backup_lacks_split(folder: &Path) -> bool {
+    let latest =
+        remembered_backups(folder).next_back().map(|known| known.splits).unwrap_or_default();
+    SplitsProgress::load(folder).0.iter().any(|(split, progress)| {
+        if latest.contains(split) { progress.is_retired } else { progress.is_ready }
+    })
+}
+
+/// From the oldest to the latest.
+fn remembered_backups(folder: &Path) -> std::vec::IntoIter<KnownBackup> {
+    StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES).load().unwrap_or_default().into_iter()
 }
 
 /// Deletes the replaced key shares in `folder`, their passwords, their splits and their known
@@ -258,8 +285,8 @@ mod tests {
         let history = put(folder.join("slashing.sqlite"), b"history");
         let backup = put(home.path().join("a.hearthbackup"), b"age-encryption.org/v1 secret");
         let other = put(home.path().join("b.hearthbackup"), b"another file of one size....");
-        remember_backup(&folder, &backup, 28);
-        remember_backup(&folder, &other, 28);
+        remember_backup(&folder, &backup, 28, BTreeSet::new());
+        remember_backup(&folder, &other, 28, BTreeSet::new());
         assert_eq!(known_backups(&folder), std::slice::from_ref(&backup));
 
         let mut destroyed = DestroyOldSharesReply::default();
@@ -299,7 +326,7 @@ mod tests {
         let backup = home.path().join("a.hearthbackup");
         let text = |salt: &str| format!("age-encryption.org/v1\n-> scrypt {salt} 18\n");
         fs::write(&backup, text("Jx1mPq")).unwrap();
-        remember_backup(home.path(), &backup, 42);
+        remember_backup(home.path(), &backup, 42, BTreeSet::new());
         assert_eq!(known_backups(home.path()), std::slice::from_ref(&backup));
         fs::write(&backup, text("w8RtZa")).unwrap();
         assert!(known_backups(home.path()).is_empty());

@@ -62,7 +62,7 @@ pub(crate) fn inherit_and_log(from: &[PathBuf], to: &Path) -> Result<(), Unwrita
 }
 
 /// Whether a folder has, or may have, a share of a leanXMSS key.
-pub(crate) fn has_splits(folder: &Path) -> bool {
+pub fn has_splits(folder: &Path) -> bool {
     !SplitFolder(folder).splits().is_ok_and(|splits| splits.is_empty())
 }
 

@@ -12,7 +12,8 @@ use hearth_api::keys::{
 };
 use hearth_api::secret::Secret;
 use hearth_cluster::{
-    BackupFacts, VerifyOptions, back_up, checked_deposits, known_backups, test_backup,
+    BackupFacts, VerifyOptions, back_up, backup_lacks_split, backups_of_retired_splits,
+    checked_deposits, known_backups, test_backup,
 };
 use hearth_home::{BackupNotes, Installation, clock};
 use hearth_runtime::{Progress, absolute, run_blocking};
@@ -77,6 +78,8 @@ impl KeysHandle {
                 tested_ms: notes.tested_ms,
                 in_keychain: inner.installation.is_in_keychain(),
                 backups: old_keys::paths(&known_backups(&inner.folder)),
+                lacks_split: notes.made_ms.is_some() && backup_lacks_split(&inner.folder),
+                old_split_backups: old_keys::paths(&backups_of_retired_splits(&inner.folder)),
                 operator_key: None,
                 earlier: old_keys::earlier_generations(&inner.folder),
                 switch: inner

@@ -2,16 +2,18 @@
 
 use std::fs;
 
-use hearth_files::state::USED_LEAVES;
-use hearth_home::Installation;
+use hearth_files::state::{StateFile, USED_LEAVES, VALIDATOR_INDICES};
 use hearth_home::folder::{LEAF_RECORD, LOCK, SIGNING_HISTORY};
+use hearth_home::{Installation, clock};
 use hearth_model::keys::DestroyOldSharesReply;
 use hearth_model::slashing::{RecordKeys, SlashingExportRequest};
 use hearth_obol::change::Change;
 use hearth_signer::splits::{PortableSplit, SPLITS_FOLDER, Seat, SplitSeal};
 use hearth_slashing::{Form, ImportOptions, Interchange, SlashingDb};
 use hearth_slashing_data::{SlashingDataError, read_file, read_sources};
-use hearth_types::{Epoch, LockHash, Networks, OperatorIndex, Root, ValidatorPubkey};
+use hearth_types::{
+    Epoch, HOUR_MS, LockHash, Networks, OperatorIndex, Root, UnixMillis, ValidatorPubkey,
+};
 use hearth_xmss::split::{Lifetime, Reservation, SplitContext};
 use hearth_xmss::testing::{TestKey, TestSplit, context};
 use hearth_xmss::{LeafRange, UsedLeaves};
@@ -21,8 +23,9 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::{
-    BackupError, BackupFacts, Combination, Creation, Keys, NotOwnBackup, OperatorBackup,
-    PreviousCluster, Replacement, VerifyOptions, back_up, combine, create_cluster,
+    BackupError, BackupFacts, Combination, Creation, Keys, KnownValidators, NotOwnBackup,
+    OperatorBackup, PreviousCluster, Replacement, SplitProgress, SplitsProgress, VerifyOptions,
+    back_up, backup_lacks_split, backups_of_retired_splits, combine, create_cluster,
     destroy_key_shares, export_charon, import_charon, plan_change, read_lock, restore,
     start_changed_clusters, stated_lock_hash, stopped_cluster, test_backup,
 };
@@ -323,6 +326,58 @@ fn changed_cluster_gets_the_used_leaves_and_the_old_splits_are_destroyed() {
 
     destroy_key_shares(folder, installation, &mut DestroyOldSharesReply::default()).unwrap();
     assert_eq!((stored(folder), folder.join(SPLITS_FOLDER).exists()), (up_to(40), false));
+}
+
+#[test]
+fn change_announces_the_end_of_the_splits_and_is_refused_from_a_day_before_izar() {
+    let node = Node::new();
+    let plan = |izar: UnixMillis| {
+        let known = KnownValidators { izar: Some(izar), ..KnownValidators::default() };
+        StateFile::new(&node.path("home"), VALIDATOR_INDICES).write(&known).unwrap();
+        let planned = plan_change(&node.folder, &Change::RenewShares, &node.options);
+        planned.ok().map(|(_, warnings)| warnings.contains(&text!("changeEffect.endsSplits")))
+    };
+    let in_hours = |hours: u64| clock::now().saturating_add(hours * HOUR_MS);
+    let dates = [in_hours(25), in_hours(23), UnixMillis::new(1)];
+
+    assert_eq!(dates.map(plan), [Some(false); 3]);
+    node.add_split(40);
+    assert_eq!(dates.map(plan), [Some(true), None, None]);
+}
+
+#[test]
+fn backup_is_due_once_a_split_is_ready_or_retired_and_old_ones_are_listed() {
+    let node = Node::new();
+    let mut progress = SplitsProgress::default();
+    let mut set = |split: &PortableSplit, is_retired: bool| {
+        let name = split.check(node.seat.operator).unwrap().sha256();
+        let state = SplitProgress { is_ready: !is_retired, is_retired, ..SplitProgress::default() };
+        progress.0.insert(name, state);
+        progress.store(&node.folder).unwrap();
+        if is_retired {
+            SplitFolder(&node.folder).destroy(name).unwrap();
+        }
+    };
+    let state = |folder: &Path| (backup_lacks_split(folder), backups_of_retired_splits(folder));
+
+    let old = node.add_split(40);
+    node.back_up("first").unwrap();
+    set(&old, false);
+    let new = node.add_split(50);
+    assert_eq!(state(&node.folder), (false, Vec::new()));
+    set(&new, false);
+    assert_eq!(state(&node.folder), (true, Vec::new()));
+
+    set(&old, true);
+    assert_eq!(state(&node.folder), (true, vec![node.path("first")]));
+    node.back_up("second").unwrap();
+    assert_eq!(state(&node.folder), (false, vec![node.path("first")]));
+
+    let (file, to) = (node.path("second"), node.path("restored"));
+    let elsewhere = Installation::at(node.path("another computer"));
+    restore(&file, &to, &PASSPHRASE.into(), &node.options, &elsewhere, &mut |_, _| true).unwrap();
+    progress.store(&to).unwrap();
+    assert_eq!(state(&to), (false, Vec::new()));
 }
 
 #[test]

@@ -13,7 +13,8 @@ use std::sync::Arc;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::PlanChangeRequest;
 use hearth_cluster::{
-    SharedCluster, VerifyOptions, check_key_files, is_being_replaced, read_bounded,
+    SharedCluster, VerifyOptions, check_key_files, has_splits, is_being_replaced, read_bounded,
+    refuse_near_izar,
 };
 use hearth_crypto::k1::NodeKey;
 use hearth_files::state::AGREED_FEES;
@@ -50,6 +51,8 @@ pub(super) struct OwnCluster {
     pub(super) me: OperatorIndex,
     /// The plan of the cluster's shared stake, if its members fund the validator together.
     pub(super) shared: Option<SharedTerms>,
+    /// Whether this node has a split of a key for Izar, which the change would end.
+    pub(super) has_splits: bool,
 }
 
 fn unreadable(error: impl ToString) -> UiError {
@@ -193,11 +196,13 @@ impl OwnCluster {
         if is_being_replaced(&folder, lock.lock_hash()) {
             return Err(UiError::because(ErrorCode::NotReady, text!("change.underWay")));
         }
+        refuse_near_izar(&folder).map_err(|error| UiError::because(ErrorCode::NotReady, error))?;
 
         let json = String::from_utf8(json).map_err(unreadable)?;
         let shared = SharedCluster::open(&folder, &VerifyOptions::from_settings(&settings))?
             .map(|stake| stake.plan.into());
-        Ok((Self { folder, lock, json, settings, me, shared }, key))
+        let has_splits = has_splits(&folder);
+        Ok((Self { folder, lock, json, settings, me, shared, has_splits }, key))
     }
 
     /// Reads the validator registrations that the cluster signed after its lock. They're read

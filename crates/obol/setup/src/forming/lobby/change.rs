@@ -112,6 +112,10 @@ impl ChangeTask {
         self.planned.as_ref().map(|(change, _)| change)
     }
 
+    pub(super) fn ends_splits(&self) -> bool {
+        self.own.as_ref().is_some_and(|own| own.has_splits)
+    }
+
     /// Whether this operator is new.
     const fn is_newcomer(&self) -> bool {
         self.own.is_none()

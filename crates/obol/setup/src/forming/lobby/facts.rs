@@ -87,6 +87,9 @@ impl Lobby {
         if shared.is_some() && self.change.is_some() {
             view.effect.push(text!("shared.forming.change"));
         }
+        if self.change.as_ref().is_some_and(super::change::ChangeTask::ends_splits) {
+            view.effect.push(text!("changeEffect.endsSplits"));
+        }
         view.cluster = ClusterPlan { split, shared, ..view.cluster };
         Some(view)
     }
