@@ -176,6 +176,7 @@ fn result() -> DrillNote {
         began: NOW,
         ended: NOW.saturating_add(600_000),
         during: DutyFigures {
+            trials: 0,
             duties: 8,
             done: 7,
             on_time: 6,
@@ -183,6 +184,7 @@ fn result() -> DrillNote {
             complete_ms: Some(740),
         },
         before: DutyFigures {
+            trials: 0,
             duties: 225,
             done: 225,
             on_time: 224,

@@ -48,6 +48,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::peer_protocols::{OperatorNotes, PeerProtocolsHandle};
 use crate::task_result::TaskResult;
+use crate::trial_log::TrialLog;
 use drill::OwnDrill;
 use situation::ClusterSituation;
 
@@ -182,6 +183,7 @@ pub(crate) struct AbsenceTask {
     cluster: CoordinatedCluster,
     planner: AbsencePlanner,
     drill: OwnDrill,
+    trials: TrialLog,
     orders: mpsc::Receiver<AbsenceOrder>,
     progress: watch::Sender<Progress>,
     /// When the [`STARTUP_SETTLING_TIME`] is over.
@@ -198,6 +200,7 @@ impl AbsenceTask {
         let epoch_ms = cluster.spec.slot_ms().saturating_mul(cluster.spec.slots_per_epoch());
         let planner = AbsencePlanner::new(cluster.me, cluster.operators, cluster.needed, epoch_ms);
         let task = Self {
+            trials: TrialLog::new(cluster.spec.genesis_time, epoch_ms),
             cluster,
             planner,
             drill: OwnDrill::default(),
@@ -274,6 +277,7 @@ impl AbsenceTask {
             return;
         };
 
+        self.record_trial(cluster).await;
         self.planner.receive(&notes.absences);
         if notes.abstains != self.planner.abstains() {
             self.planner.set_abstains(notes.abstains);

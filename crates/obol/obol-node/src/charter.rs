@@ -45,6 +45,7 @@ use tokio::sync::Notify;
 
 use self::view::ClusterCharter;
 use crate::peer_protocols::PeerProtocolsHandle;
+use crate::trial_log::TrialLog;
 use reports::ReportFolder;
 
 /// The kinds of notes that charters and reports are computed from.
@@ -236,6 +237,8 @@ impl CharterHandle {
         events: ClusterStatusSender,
         metrics: Metrics,
     ) {
+        // On mainnet, an epoch lasts longer than `POLL_INTERVAL`, so no epoch's trial is missed.
+        let mut trials = TrialLog::new(self.cluster.genesis, self.cluster.epoch_ms);
         loop {
             tokio::select! {
                 () = tokio::time::sleep(POLL_INTERVAL) => {}
@@ -246,7 +249,11 @@ impl CharterHandle {
             let now = clock::now();
             let own = self.own_notes(&notes);
             let all_charter_notes = self.charter_notes(&notes);
-            let hearths = self.hearth_operators(&presence.current());
+            let node = presence.current();
+            let hearths = self.hearth_operators(&node);
+            if let Some(trial) = node.cluster(self.cluster.id).and_then(|it| it.trial.as_ref()) {
+                trials.record(trial);
+            }
 
             // Add any new signatures from the other operators to our own notes.
             for note in &own {
@@ -259,7 +266,7 @@ impl CharterHandle {
             }
 
             if let (Some(history), Some(since)) = (&self.history, signed_since(&own, self.me)) {
-                self.report_observations(history, &notes, since, now).await;
+                self.report_observations(history, &trials, &notes, since, now).await;
             }
 
             self.reports.store_previous_month(self.cluster, &notes, now).await;

@@ -110,6 +110,8 @@ pub struct SigningGateScheduler {
     latest_external_time: UnixMillis,
     /// Readiness that [`Self::take_readiness_change`] last returned.
     last_reported_readiness: Option<SigningReadiness>,
+    /// The epoch that [`Self::take_epoch_in_use`] last returned.
+    last_epoch_in_use: Option<Epoch>,
 }
 
 /// Our queries to one peer since the checks began.
@@ -169,6 +171,9 @@ impl SigningGateScheduler {
         let slot = spec.slot_at(reading.now).unwrap_or_default();
         let mut rules =
             SigningGate::new(cluster.operators, cluster.threshold, history, spec.epoch_of(slot));
+        if let Some(izar) = spec.izar() {
+            rules.set_izar(izar.epoch);
+        }
         if let Some(agreed_slot) = last_agreed {
             rules.see_signed_decision(spec.epoch_of(agreed_slot));
         }
@@ -206,6 +211,7 @@ impl SigningGateScheduler {
             block_scan: BlockReadSchedule::default(),
             latest_external_time: UnixMillis::default(),
             last_reported_readiness: None,
+            last_epoch_in_use: None,
         }
     }
 
@@ -293,6 +299,22 @@ impl SigningGateScheduler {
 
         self.last_reported_readiness = Some(readiness);
         Some(readiness)
+    }
+
+    /// Returns the current epoch if the rollback marker should record that the history was in use
+    /// in it. Otherwise every restart of an idle node would look like the end of a long pause.
+    pub fn take_epoch_in_use(&mut self) -> Option<Epoch> {
+        let now = self.epoch();
+        let is_due = self.spec.is_izar(self.slot())
+            && self.last_epoch_in_use != Some(now)
+            && is_quiet(&self.spec, self.last_poll.now);
+        // With a gap, a second start must need as many answers as the first.
+        if !is_due || !self.rules.is_history_settled(now) {
+            return None;
+        }
+
+        self.last_epoch_in_use = Some(now);
+        Some(now)
     }
 
     /// Whether the beacon nodes have had the time to report the previous epoch.

@@ -11,6 +11,7 @@ use hearth_obol_duties::{DrillEnd, Input};
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
 use hearth_slashing::{ImportError, PeerStatement};
+use hearth_status::TrialPresence;
 use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
@@ -37,6 +38,8 @@ pub(crate) enum DrillOrder {
     /// Stop taking part in duties. If `unplugs` is set and there are several beacon nodes, only
     /// stop using the first beacon node instead.
     Begin { unplugs: bool, progress: watch::Sender<DrillProgress> },
+    /// Count this trial signature as a duty. It has failed without `needed` other operators.
+    Count { trial: TrialPresence, needed: u8 },
     /// End the drill.
     End,
 }

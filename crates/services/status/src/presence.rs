@@ -13,7 +13,8 @@ use hearth_api::publish::Watcher;
 use hearth_api::view::{
     ClusterStage, ClusterView, ConnectionPath, NodeView, OperatorState, OperatorStatus,
 };
-use hearth_types::{ClusterId, ManagedClient, OperatorIndex, ShareIndex, Slot};
+use hearth_api::xmss_splits::TrialView;
+use hearth_types::{ClusterId, ManagedClient, OperatorIndex, ShareIndex, Slot, UnixMillis};
 
 use crate::operator_state::{has_stopped, misses_attestations};
 
@@ -61,6 +62,32 @@ pub struct ClusterPresence {
     pub next_block_ms: Option<u64>,
     /// Latest slot in which this node has signed since its start.
     pub last_signed: Option<Slot>,
+    /// The latest trial signature since this node's start. `None` unless the cluster signs with
+    /// splits, because it says nothing about BLS key shares.
+    pub trial: Option<TrialPresence>,
+}
+
+/// What a trial signature shows. From Izar on, it stands in for the attestation that most epochs
+/// don't have.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct TrialPresence {
+    pub at: UnixMillis,
+    /// The operators that made a valid signature, and whose signers don't sit out.
+    pub attesting: Vec<ShareIndex>,
+    /// Whether this node's signer sits out until a known epoch.
+    pub is_below_own_floor: bool,
+}
+
+impl TrialPresence {
+    fn from_view(trial: &TrialView, me: Option<u8>) -> Self {
+        let attesting = trial.operators.iter().filter(|it| it.proven && !it.sits_out);
+        let own = trial.operators.iter().find(|it| Some(it.number) == me);
+        Self {
+            at: UnixMillis::new(trial.at_ms),
+            attesting: attesting.filter_map(|it| ShareIndex::new(it.number)).collect(),
+            is_below_own_floor: own.is_some_and(|own| own.sits_out && own.until_ms.is_some()),
+        }
+    }
 }
 
 /// Whether this node signs for a cluster.
@@ -97,7 +124,8 @@ pub struct OperatorPresence {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum OperatorSigning {
     Signs,
-    /// The operator is online, but it will take the next attestation to show whether it's signing.
+    /// The operator is online, but nobody may rely on it yet. It will take the next attestation to
+    /// show whether it's signing, or its signer sits out some duties.
     Unconfirmed,
     /// The operator is online, and does not sign.
     Idle,
@@ -148,13 +176,16 @@ impl NodePresence {
 impl ClusterPresence {
     pub fn from_view(cluster: &ClusterView) -> Self {
         let own_absence = cluster.absences.request.as_ref();
+        let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
+        let trial = cluster.trial_after_izar();
+        let operators = cluster.seats.iter().map(|seat| OperatorPresence::from_seat(seat, trial));
         Self {
             id: cluster.id,
             stage: cluster.stage,
             has_own_validators: cluster.has(Feature::OwnValidators),
             has_slashed_validator: cluster.slashed > 0,
             needed: cluster.needed.into(),
-            operators: cluster.seats.iter().map(OperatorPresence::from_seat).collect(),
+            operators: operators.collect(),
             own_signing: match cluster.refuses {
                 None => OwnSigning::Signs,
                 Some(_) if cluster.silent => OwnSigning::Silent,
@@ -170,7 +201,15 @@ impl ClusterPresence {
             has_stopped: has_stopped(cluster),
             next_block_ms: cluster.upcoming.block_ms,
             last_signed: cluster.absences.signed,
+            trial: trial.map(|trial| TrialPresence::from_view(trial, me)),
         }
+    }
+
+    /// The time of the latest trial signature, if it shows that this node could attest.
+    pub fn passed_trial_at(&self) -> Option<UnixMillis> {
+        let trial = self.trial.as_ref()?;
+        let me = self.operators.iter().find(|operator| operator.is_me)?.index()?;
+        if trial.attesting.contains(&me.share()) { Some(trial.at) } else { None }
     }
 
     pub fn operator(&self, number: u8) -> Option<&OperatorPresence> {
@@ -184,7 +223,10 @@ impl ClusterPresence {
 }
 
 impl OperatorPresence {
-    fn from_seat(seat: &OperatorStatus) -> Self {
+    fn from_seat(seat: &OperatorStatus, trial: Option<&TrialView>) -> Self {
+        let mut in_trial = trial.into_iter().flat_map(|trial| &trial.operators);
+        let sits_out =
+            in_trial.any(|it| it.number == seat.number && (it.sits_out || it.only_attests));
         let known_clients = seat.dependencies.iter().filter(|known| known.on.is_client());
         let known_clients = known_clients.flat_map(|known| known.values.iter().flatten());
         Self {
@@ -193,6 +235,9 @@ impl OperatorPresence {
             name: seat.called(),
             leading_name: seat.called_first(),
             signing: match seat.state {
+                OperatorState::Here | OperatorState::Slow if sits_out => {
+                    OperatorSigning::Unconfirmed
+                }
                 OperatorState::Here | OperatorState::Slow => OperatorSigning::Signs,
                 OperatorState::NotSigning => OperatorSigning::Idle,
                 OperatorState::Unknown if seat.is_online() => OperatorSigning::Unconfirmed,
@@ -260,7 +305,7 @@ mod tests {
                 [(true, None), (false, None), (false, Some(false)), (false, Some(true))]
             {
                 let seat = OperatorStatus { state, me, connected, ..OperatorStatus::default() };
-                let operator = OperatorPresence::from_seat(&seat);
+                let operator = OperatorPresence::from_seat(&seat, None);
                 assert_eq!(
                     (operator.signs(), operator.may_sign()),
                     (seat.signs(), seat.may_sign()),

@@ -81,6 +81,13 @@ impl RollbackMarkerFile {
             self.replace_marker(RollbackMarker { signed: target, ..mark.clone() });
         }
     }
+
+    /// Sets [`RollbackMarker::used_until`].
+    pub fn record_use(&mut self, epoch: Epoch) {
+        if let Some(mark) = &self.mark {
+            self.replace_marker(RollbackMarker { used_until: epoch, ..mark.clone() });
+        }
+    }
 }
 
 /// Locks the file. Returns `None` if it can't be created or locked. The node still starts, but then

@@ -86,7 +86,11 @@ pub struct SeeOnChain(pub Vec<(ValidatorPubkey, UnsignedAttestation)>);
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct SetRegistered(pub BTreeSet<ValidatorPubkey>);
 
-/// Reply to [`SeeOnChain`] and [`SetRegistered`].
+/// Stops validators for which the chain has a signature that none of the cluster's splits made.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct StopValidators(pub BTreeSet<ValidatorPubkey>);
+
+/// Reply to [`SeeOnChain`], [`SetRegistered`] and [`StopValidators`].
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct NewlyStopped {
     /// The validators that this request has stopped.
@@ -222,6 +226,17 @@ impl Perform for SetRegistered {
         let history = signer.history()?;
         let stopped = history.set_ssv_registrations(self.0);
         Ok(stopped.map(|validators| NewlyStopped { validators, all: history.stopped().clone() }))
+    }
+}
+
+impl Perform for StopValidators {
+    type Reply = Result<NewlyStopped, StorageError>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        let history = signer.history()?;
+        let validators: Vec<_> = self.0.difference(history.stopped()).copied().collect();
+        let stored = history.stop(&validators);
+        Ok(stored.map(|()| NewlyStopped { validators, all: history.stopped().clone() }))
     }
 }
 

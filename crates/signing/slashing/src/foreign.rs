@@ -97,7 +97,10 @@ impl SlashingDb {
         self.registered_with_ssv.is_some()
     }
 
-    fn stop(&mut self, validators: &[ValidatorPubkey]) -> Result<(), StorageError> {
+    /// Stops these validators until the operator resumes them.
+    ///
+    /// Errors: [`StorageError`]. It is safe to try again.
+    pub fn stop(&mut self, validators: &[ValidatorPubkey]) -> Result<(), StorageError> {
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
         store_stopped(&tx, validators)?;
         tx.commit()?;

@@ -35,9 +35,21 @@ pub struct RollbackMarker {
     pub starts: u64,
     /// The history has attestations up to at least this target epoch.
     pub signed: Epoch,
+    /// From Izar on, the latest epoch in which a node ran with this history and without a gap. Most
+    /// epochs have no attestation then, so `signed` doesn't show that.
+    #[serde(default, skip_serializing_if = "is_genesis")]
+    pub used_until: Epoch,
+}
+
+fn is_genesis(epoch: &Epoch) -> bool {
+    *epoch == Epoch::default()
 }
 
 impl RollbackMarker {
+    pub const fn new(line: String, starts: u64, signed: Epoch) -> Self {
+        Self { line, starts, signed, used_until: Epoch::new(0) }
+    }
+
     /// Caps `signed` at its value in `before`, the marker from the previous run.
     ///
     /// An SSV operator's history also grows while the operator is waiting to sign, but its marker
@@ -166,7 +178,12 @@ impl SlashingDb {
 
         self.is_new = false;
         self.gap = gap;
-        Ok(OpenedHistory { gap, slashed, mark: RollbackMarker { line, starts, signed } })
+
+        // A later epoch comes from a clock that was ahead.
+        let used_until = stored_marker.map(|mark| mark.used_until).filter(|used| *used <= now);
+        let used_until = used_until.unwrap_or_default();
+        let mark = RollbackMarker { line, starts, signed, used_until };
+        Ok(OpenedHistory { gap, slashed, mark })
     }
 
     /// Returns why the history may have a gap. A fenced gap no longer counts once every validator

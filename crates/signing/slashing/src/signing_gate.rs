@@ -20,6 +20,9 @@
 //!   to the cluster's latest consensus decision are exempt. That's safe because a node doesn't vote
 //!   in consensus without this evidence, so every decision can be traced back to a silence.
 //!
+//! From Izar on, a validator has no duty in most epochs, so a silence proves nothing and the gate
+//! doesn't wait for one. The caller looks for the other client's signatures instead.
+//!
 //! SSV committees follow the same two rules. But their operators give no answers, and their
 //! validators have many owners, so [`committees`] uses other evidence.
 //!
@@ -90,6 +93,8 @@ pub struct SigningGate {
     proven_target: Option<Epoch>,
     /// The beacon node's reports on whether any of the cluster's validators attested.
     silence: SilenceWatch,
+    /// The epoch of Izar, if it's scheduled.
+    izar: Option<Epoch>,
     /// How many of the cluster's validators have been slashed.
     slashed: u64,
     /// How many had been slashed when this node's operator last resumed signing.
@@ -187,8 +192,18 @@ impl SigningGate {
     pub fn new(operators: u8, threshold: Threshold, history: &OpenedHistory, now: Epoch) -> Self {
         let mut gate = Self::with_scope(Scope::Cluster { operators, threshold }, history);
         // Even if the history looks intact, every start counts as a gap until answers rule it out.
-        gate.open.get_or_insert(gap_at_startup(history.mark.signed, now));
+        let in_use_until = history.mark.signed.max(history.mark.used_until);
+        gate.open.get_or_insert(gap_at_startup(in_use_until, now));
         gate
+    }
+
+    /// Sets the epoch of Izar, from which a cluster needs no silence.
+    pub const fn set_izar(&mut self, epoch: Epoch) {
+        self.izar = Some(epoch);
+    }
+
+    fn is_izar(&self, epoch: Epoch) -> bool {
+        self.izar.is_some_and(|izar| izar <= epoch)
     }
 
     fn with_scope(scope: Scope, history: &OpenedHistory) -> Self {
@@ -213,6 +228,7 @@ impl SigningGate {
             decided: LatestEpochs::default(),
             proven_target: None,
             silence: SilenceWatch::default(),
+            izar: None,
             slashed: 0,
             accepted_slashings: history.slashed,
         }
@@ -439,11 +455,14 @@ impl SigningGate {
     /// Whether duties in epoch `now` need evidence of silence, because the cluster has no decision
     /// in this epoch or the previous one.
     pub fn awaits_silence(&self, now: Epoch) -> bool {
-        self.decided.up_to(now).is_none_or(|decided| decided.next() < now)
+        !self.is_izar(now) && self.decided.up_to(now).is_none_or(|decided| decided.next() < now)
     }
 
     /// Returns the newest past epoch for which the cluster lacks a report in epoch `now`.
     pub fn epoch_needing_report(&self, now: Epoch) -> Option<Epoch> {
+        if self.is_izar(now) {
+            return None;
+        }
         self.silence.epoch_needing_report(self.decided.up_to(now), now)
     }
 
@@ -471,7 +490,12 @@ impl SigningGate {
     /// Whether to ask a beacon node for the source of epoch `now`, to find out if the source bound
     /// would refuse it.
     pub fn wants_source(&self, now: Epoch) -> bool {
-        let Some(bound) = self.stored.fenced.map(Gap::source_bound) else { return false };
+        let mut bound = self.stored.fenced.map(Gap::source_bound);
+        if self.is_izar(now) {
+            // The next attestation, which would show that a refusal is over, may be days away.
+            bound = bound.max(self.refused_source.map(Epoch::next));
+        }
+        let Some(bound) = bound else { return false };
         let is_known =
             self.beacon_attestation.is_some_and(|vote| vote.target >= now || vote.source >= bound);
         !is_known && self.readiness(now).is_wait_over()
@@ -548,6 +572,10 @@ impl SigningGate {
     /// Whether the chain shows the cluster's validators as silent since the epoch `decided`. Always
     /// true for SSV committees, which check each validator separately.
     fn is_silent(&self, decided: Option<Epoch>, now: Epoch) -> bool {
+        if self.is_izar(now) {
+            // A client that was seen just before the fork may have the new key as well.
+            return self.silence.latest_attested(decided, now).is_none();
+        }
         self.scope == Scope::Committees || self.silence.is_silent(decided, now)
     }
 
@@ -651,8 +679,8 @@ fn fence_epoch_after(gap: Option<Gap>) -> Epoch {
     gap.map(Gap::fence_epoch).unwrap_or_default()
 }
 
-/// The gap to assume when a node starts in epoch `now` and nothing points to a loss. Validators
-/// attest once per epoch, so a history that ends before the previous epoch was not in use.
+/// The gap to assume when a node starts in epoch `now` and nothing points to a loss. A history
+/// that was last in use before the previous epoch counts as paused.
 fn gap_at_startup(in_use_until: Epoch, now: Epoch) -> Gap {
     let reason = if now > in_use_until.next() { HistoryGap::Paused } else { HistoryGap::Restarted };
     Gap::new(reason, now)

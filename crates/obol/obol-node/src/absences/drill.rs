@@ -34,7 +34,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::drill_obstacles::{DrillFacts, count_duties_lost_without, obstacles};
-use super::drill_results::{attestations, figures, results};
+use super::drill_results::{attestations, figures, results, with_trials};
 use super::situation::ClusterSituation;
 use super::{AbsenceTask, show};
 use crate::peer_protocols::{OperatorNotes, ReportedDrill};
@@ -150,6 +150,16 @@ impl AbsenceTask {
             (false, false) => {
                 self.planner.request(AbsenceRequest { reason: AbsenceReason::Drill, last: None });
             }
+        }
+    }
+
+    /// Remembers the latest trial signature. A running drill counts one in each epoch.
+    pub(super) async fn record_trial(&mut self, cluster: &ClusterPresence) {
+        let Some(trial) = &cluster.trial else { return };
+        let is_first_in_epoch = self.trials.record(trial);
+        if is_first_in_epoch && self.drill.current.is_some() {
+            let order = DrillOrder::Count { trial: trial.clone(), needed: self.cluster.needed };
+            let _stopping = self.cluster.driver.send(TaskResult::Drill(order)).await;
         }
     }
 
@@ -278,8 +288,10 @@ impl AbsenceTask {
         let began = result.began.get();
         let ended = result.ended.get();
         let duties = self.duties_since(result.began.saturating_sub(DAY_MS)).await;
+        let trials = self.trials.iter().filter(|trial| (began..=ended).contains(&trial.at.get()));
+        let tested = result.tested.unwrap_or(cluster.me);
         let result = DrillNote {
-            during: figures(&duties, &(began..ended)),
+            during: with_trials(figures(&duties, &(began..ended)), trials, tested, cluster.needed),
             before: figures(&duties, &(began.saturating_sub(DAY_MS)..began)),
             ..result
         };

@@ -11,6 +11,7 @@ use hearth_api::drill::DrillKind;
 use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
 use hearth_obol_duties::DRILL_MS;
+use hearth_status::ClusterPresence;
 use hearth_text::text;
 
 /// How many drills an operator may run in 30 days, except on testnets.
@@ -50,7 +51,8 @@ pub(super) fn obstacles(
     }
 
     // The cluster must still reach its threshold without this operator.
-    let online = cluster.seats.iter().filter(|seat| seat.signs()).count();
+    let operators = ClusterPresence::from_view(cluster).operators;
+    let online = operators.iter().filter(|operator| operator.signs()).count();
     let wanted = usize::from(cluster.needed).saturating_add(1);
     if online < wanted {
         obstacles.push(text!("drill.obstacle.offline", wanted));
@@ -136,6 +138,7 @@ mod tests {
     use hearth_api::view::NetworkView;
     use hearth_api::view::OperatorState;
     use hearth_api::view::OperatorStatus;
+    use hearth_api::xmss_splits::{SplitsView, TrialOperator, TrialView};
     use hearth_testkit::cluster_view;
     use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
 
@@ -172,6 +175,13 @@ mod tests {
         }
     }
 
+    /// Splits whose latest trial shows that operator 3 only attests.
+    fn skipping_blocks(is_signing: bool) -> Option<Box<SplitsView>> {
+        let third = TrialOperator { number: 3, only_attests: true, ..TrialOperator::default() };
+        let last_trial = Some(TrialView { at_ms: NOW, can_sign: true, operators: vec![third] });
+        Some(Box::new(SplitsView { is_signing, last_trial, ..SplitsView::default() }))
+    }
+
     fn found(view: &NodeView, kind: DrillKind, facts: DrillFacts) -> Vec<String> {
         obstacles(view, &view.clusters[0], kind, facts)
     }
@@ -181,10 +191,12 @@ mod tests {
     fn drill_begins_only_if_nothing_speaks_against_it() {
         assert_eq!(found(&node(false), DrillKind::Leave, FINE), Vec::<String>::new());
         type Case = (&'static str, fn(&mut ClusterView));
-        let cases: [Case; 8] = [
+        let cases: [Case; 10] = [
             ("noDuties", |cluster| cluster.stage = ClusterStage::Queued),
             ("refuses", |cluster| cluster.refuses = Some("r".into())),
             ("offline", |cluster| cluster.seats[2].state = OperatorState::Offline),
+            ("offline", |cluster| cluster.splits = skipping_blocks(true)),
+            ("", |cluster| cluster.splits = skipping_blocks(false)),
             ("block", |cluster| cluster.upcoming.block_ms = Some(NOW + 1)),
             ("committee", |cluster| {
                 let term = SyncCommitteeTerm {

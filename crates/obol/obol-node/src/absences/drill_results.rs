@@ -12,7 +12,7 @@ use hearth_history::DutyHistory;
 use hearth_obol::absence::AbsenceId;
 use hearth_obol::wire::drill_note::DutyFigures;
 use hearth_obol_duties::DrillEnd as End;
-use hearth_status::ClusterPresence;
+use hearth_status::{ClusterPresence, TrialPresence};
 use hearth_text::text;
 use hearth_types::{DutyKind, LockHash, OperatorIndex};
 
@@ -54,7 +54,25 @@ pub(super) fn figures(duties: &[DutyRecord], time: &Range<u64>) -> DutyFigures {
         on_time: count(&|duty| duty.mark() == Mark::Done),
         more_rounds: count(&|duty| duty.round > Some(1)),
         complete_ms: median_ms.and_then(|ms| u32::try_from(*ms).ok()),
+        trials: 0,
     }
+}
+
+/// Adds trial signatures as duties. One is done if `needed` operators could have attested without
+/// the `tested` one.
+pub(super) fn with_trials<'a>(
+    mut figures: DutyFigures,
+    trials: impl Iterator<Item = &'a TrialPresence>,
+    tested: OperatorIndex,
+    needed: u8,
+) -> DutyFigures {
+    for trial in trials {
+        let others = trial.attesting.iter().filter(|share| share.operator() != tested).count();
+        figures.trials = figures.trials.saturating_add(1);
+        figures.duties = figures.duties.saturating_add(1);
+        figures.done = figures.done.saturating_add(u32::from(others >= needed.into()));
+    }
+    figures
 }
 
 /// Groups the reports by drill, and summarizes each drill, newest first.
@@ -109,7 +127,11 @@ fn summarize_drill(reports: &[&ReportedDrill], cluster: &ClusterPresence) -> Opt
         }
         End::Requested => Some(text!("drill.end.requested")),
     });
-    let sentences = [Some(duties), timing, end];
+    let trials = match during.trials {
+        0 => None,
+        n => Some(text!("drill.result.trials", n)),
+    };
+    let sentences = [Some(duties), trials, timing, end];
 
     Some(DrillResult {
         operator: number(tested.by),
@@ -173,6 +195,7 @@ mod tests {
     use hearth_types::{Epoch, Slot, UnixMillis, ValidatorIndex};
 
     use super::*;
+    use crate::trial_log::TrialLog;
 
     /// Attestation that was due at this time. `delay`: slots until a block had it. `None`: it was
     /// missed.
@@ -220,8 +243,14 @@ mod tests {
     #[test]
     fn figures_have_the_duties_of_their_time() {
         let duties = [duty(9, None, 1), duty(3, Some(1), 1), duty(2, Some(2), 2), duty(1, None, 1)];
-        let expected =
-            DutyFigures { duties: 3, done: 2, on_time: 1, more_rounds: 1, complete_ms: Some(200) };
+        let expected = DutyFigures {
+            duties: 3,
+            done: 2,
+            on_time: 1,
+            more_rounds: 1,
+            complete_ms: Some(200),
+            trials: 0,
+        };
         assert_eq!(figures(&duties, &(1..9)), expected);
         assert_eq!(figures(&duties, &(4..9)), DutyFigures::default());
     }
@@ -237,6 +266,7 @@ mod tests {
             stage: AbsenceStage::Open,
         };
         let figures = |done, complete_ms| DutyFigures {
+            trials: 0,
             duties: 8,
             done,
             on_time: done,
@@ -288,6 +318,15 @@ mod tests {
         assert_eq!(
             results(&[as_fast], &cluster)[0].sentence,
             "8 of 8 duties were completed without Maya."
+        );
+
+        // After Izar, Priya sits out in the second of three epochs without a duty.
+        let log = TrialLog::of(&[(0, &[1, 2, 3, 4]), (1_000, &[1, 2, 4]), (2_000, &[1, 3, 4])]);
+        let mut idle = report(1, Some(End::Complete), 0);
+        idle.result.during = with_trials(DutyFigures::default(), log.iter(), operator(1), 3);
+        assert_eq!(
+            results(&[idle], &cluster)[0].sentence,
+            "2 of 3 duties were completed without Maya. The count includes 3 trial signatures."
         );
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct ClusterSituation {
     has_duties: bool,
     /// The epoch of the cluster's next block proposal, if one is known.
     next_block: Option<Epoch>,
-    /// Latest epoch in which this node has signed since its start.
+    /// Latest epoch in which this node has signed since its start, or has passed a trial signature.
     signed: Option<Epoch>,
 }
 
@@ -71,6 +71,7 @@ impl ClusterSituation {
         }
 
         let block = cluster.next_block_ms.and_then(|due_ms| spec.slot_at(UnixMillis::new(due_ms)));
+        let passed_trial = cluster.passed_trial_at().and_then(|at| spec.slot_at(at));
         Some(Self {
             now,
             epoch: spec.epoch_of(spec.slot_at(now)?),
@@ -79,7 +80,7 @@ impl ClusterSituation {
             reliable: reliable.filter_map(OperatorPresence::index).collect(),
             has_duties,
             next_block: block.map(|slot| spec.epoch_of(slot)),
-            signed: cluster.last_signed.map(|slot| spec.epoch_of(slot)),
+            signed: cluster.last_signed.max(passed_trial).map(|slot| spec.epoch_of(slot)),
         })
     }
 
@@ -106,6 +107,7 @@ mod tests {
     use hearth_api::duty::{DutyMark, Mark};
     use hearth_api::self_report::IdleReason;
     use hearth_api::view::{ClusterView, OperatorState, OperatorStatus};
+    use hearth_api::xmss_splits::{SplitsView, TrialOperator, TrialView};
     use hearth_testkit::{chain_spec, cluster_view, operator};
     use hearth_types::{DutyKind, ForkName, Slot};
 
@@ -154,6 +156,37 @@ mod tests {
         assert_eq!(unconfirmed.reliable, [0, 1].map(operator).into());
         cluster.stage = ClusterStage::Queued;
         assert_eq!(at(&cluster, UnixMillis::new(0)).unwrap().reliable.len(), 4, "no duty can fail");
+    }
+
+    // Shows: idle-downtime
+    #[test]
+    fn trial_ends_a_restart_and_an_operator_that_sits_out_covers_for_nobody() {
+        let spec = chain_spec(ForkName::Izar, 32);
+        let now = spec.slot_start(spec.first_slot(Epoch::new(7)));
+        let ready = |number| TrialOperator { number, proven: true, ..TrialOperator::default() };
+        let seat = |number| OperatorStatus {
+            number,
+            me: number == 1,
+            state: OperatorState::Here,
+            ..OperatorStatus::default()
+        };
+        for (name, is_signing, own, signed, reliable) in [
+            ("ready", true, ready(1), Some(7), 4),
+            ("only attests", true, TrialOperator { only_attests: true, ..ready(1) }, Some(7), 3),
+            ("sits out", true, TrialOperator { sits_out: true, ..ready(1) }, None, 3),
+            ("before Izar", false, TrialOperator { only_attests: true, ..ready(1) }, None, 4),
+        ] {
+            let operators = vec![own, ready(2), ready(3), ready(4)];
+            let last_trial = Some(TrialView { at_ms: now.get(), can_sign: true, operators });
+            let splits = SplitsView { is_signing, last_trial, ..SplitsView::default() };
+            let mut cluster = ClusterView { seats: (1..=4).map(seat).collect(), ..cluster_view() };
+            cluster.splits = Some(Box::new(splits));
+
+            let presence = ClusterPresence::from_view(&cluster);
+            let found = ClusterSituation::new(&presence, &BTreeSet::new(), &spec, now).unwrap();
+            assert_eq!(found.signed, signed.map(Epoch::new), "{name}");
+            assert_eq!((found.present.len(), found.reliable.len()), (4, reliable), "{name}");
+        }
     }
 
     #[test]

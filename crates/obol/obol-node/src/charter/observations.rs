@@ -5,9 +5,12 @@
 //! updates it as the hours complete. The *budget* is how many attestations may be late or missed in
 //! a month under the cluster's charter, beyond the network's own miss rate.
 //!
+//! From Izar on, most hours have no duty, so each epoch's trial signature counts as one.
+//!
 //! Hours and days are numbered from the start of 1970.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use hearth_api::charter::{BudgetStatus, VoteBudget};
 use hearth_api::error::UiError;
@@ -23,6 +26,7 @@ use hearth_types::{HOUR_MS, OperatorIndex, UnixMillis};
 
 use super::{CharterHandle, by_author};
 use crate::facts;
+use crate::trial_log::TrialLog;
 
 /// How long after an hour starts its results are complete: the hour itself, and one more for the
 /// chain to show them.
@@ -34,6 +38,7 @@ impl CharterHandle {
     pub(super) async fn report_observations(
         &self,
         history: &DutyHistory,
+        trials: &TrialLog,
         notes: &[ExportedNote],
         since: UnixMillis,
         now: UnixMillis,
@@ -42,12 +47,21 @@ impl CharterHandle {
             .iter()
             .filter(|exported| exported.author == self.me && exported.note.kind == SEEN_NOTE);
         let sent = own_notes
+            .clone()
             .filter_map(|exported| Some((seen_day(&exported.note.subject)?, exported.note.at)));
 
         for day in due_days(since, now, &sent.collect()) {
             let first_unsettled_hour = (now.get() / HOUR_MS + 1).saturating_sub(SETTLING_HOURS);
             let hours = day * DAY_HOURS..((day + 1) * DAY_HOURS).min(first_unsettled_hour);
-            let Ok(counts) = history.hours(self.cluster.id, hours).await else { return };
+            let Ok(mut counts) = history.hours(self.cluster.id, hours.clone()).await else {
+                return;
+            };
+            if !trials.is_empty() {
+                let read = |own: &ExportedNote| SeenNote::read(&own.note, self.cluster.operators);
+                let earlier = own_notes.clone().filter_map(read).find(|seen| seen.day == day);
+                add_trials(&mut counts, &hours, trials, earlier.as_ref());
+            }
+
             let note = observations(day, &counts, self.cluster.operators).note(now);
             if !counts.is_empty() && self.peers.write_note(note).await.is_err() {
                 return;
@@ -119,6 +133,32 @@ fn due_days(since: UnixMillis, now: UnixMillis, sent: &BTreeMap<u64, UnixMillis>
         sent.get(day).is_none_or(|at| at.get() / HOUR_MS < hour.min(final_hour))
     };
     (first..=last).filter(needs_note).collect()
+}
+
+/// Counts the trial signatures in `hours` as duties. A restart forgets them, so an hour keeps the
+/// counts of our `earlier` note if that has more duties.
+fn add_trials(
+    counts: &mut BTreeMap<u64, HourCounts>,
+    hours: &Range<u64>,
+    trials: &TrialLog,
+    earlier: Option<&SeenNote>,
+) {
+    for trial in trials.iter().filter(|trial| hours.contains(&(trial.at.get() / HOUR_MS))) {
+        let hour = counts.entry(trial.at.get() / HOUR_MS).or_default();
+        hour.duties = hour.duties.saturating_add(1);
+        for share in &trial.attesting {
+            let signed = hour.signed.entry(share.get()).or_default();
+            *signed = signed.saturating_add(1);
+        }
+    }
+
+    for (hour, seen) in earlier.into_iter().flat_map(SeenNote::numbered_hours) {
+        if seen.duties > counts.get(&hour).map_or(0, |counted| counted.duties) {
+            let counted = counts.entry(hour).or_default();
+            counted.duties = seen.duties;
+            counted.signed = (1..=u8::MAX).zip(seen.signed.iter().copied()).collect();
+        }
+    }
 }
 
 /// Builds the note for one day. Hours that `counts` lacks are all zero.
@@ -238,6 +278,25 @@ mod tests {
             VoteTotals { votes: 9, on_time: 8, network_missed: 126_000 }
         );
         assert_eq!(vote_totals(&VoteSums::default()).budget(100), Budget { allowed: 0, used: 0 });
+    }
+
+    #[test]
+    fn trials_count_as_duties_and_outlast_a_restart() {
+        let observe = |trials: &TrialLog, earlier| {
+            let duty = HourCounts { duties: 1, signed: [(1, 1)].into(), ..HourCounts::default() };
+            let mut counts = BTreeMap::from([(0, duty)]);
+            add_trials(&mut counts, &(0..3), trials, earlier);
+            observations(0, &counts, 4)
+        };
+        let first = TrialLog::of(&[(0, &[1, 2, 3]), (HOUR_MS, &[1, 2, 4])]);
+        let before = observe(&first, None);
+        let second = TrialLog::of(&[(2 * HOUR_MS, &[2, 3, 4]), (3 * HOUR_MS, &[1, 2, 3])]);
+        let after = observe(&second, Some(&before));
+
+        let hours = after.hours.iter().take(4).map(|hour| (hour.duties, hour.signed.as_slice()));
+        let expected: [(u32, &[u32]); 4] =
+            [(2, &[2, 1, 1, 0]), (1, &[1, 1, 0, 1]), (1, &[0, 1, 1, 1]), (0, &[0; 4])];
+        assert_eq!(Vec::from_iter(hours), expected);
     }
 
     #[test]

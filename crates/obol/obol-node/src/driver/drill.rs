@@ -23,6 +23,12 @@ pub(crate) struct CurrentDrill {
     progress: watch::Sender<DrillProgress>,
 }
 
+impl CurrentDrill {
+    fn show_progress(&self) {
+        self.progress.send_modify(|progress| progress.duties = self.drill.duties());
+    }
+}
+
 impl Driver {
     /// Begins a drill, or marks it to end in the event loop's next turn. Returns the input that
     /// silences the workflow, if the drill needs that.
@@ -47,6 +53,12 @@ impl Driver {
                 }
                 Some(Input::SetSilent(true))
             }
+            DrillOrder::Count { trial, needed } => {
+                let current = self.drill.as_mut()?;
+                current.drill.record_trial(&trial.attesting, needed.into(), trial.at);
+                current.show_progress();
+                None
+            }
             DrillOrder::End => {
                 if let Some(current) = &mut self.drill {
                     current.is_requested_to_end = true;
@@ -60,8 +72,7 @@ impl Driver {
     pub(super) fn record_for_drill(&mut self, report: &DutyEvent) {
         if let (Some(current), DutyEvent::Finished { duty, .. }) = (&mut self.drill, report) {
             current.drill.record(report, self.spec.due(*duty));
-            let duties = current.drill.duties();
-            current.progress.send_modify(|progress| progress.duties = duties);
+            current.show_progress();
         }
     }
 

@@ -11,12 +11,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_beacon::AttestationReport;
+use hearth_beacon::{AttestationReport, UsedLeaf};
 use hearth_home::clock;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle};
 use hearth_obol_duties::CheckRequest;
 use hearth_runtime::DriverError;
-use hearth_signer_process::{CloseGap, Request, Resume, SeeOnChain, StillStopped};
+use hearth_signer_process::{
+    CloseGap, NewlyStopped, Request, Resume, SeeOnChain, StillStopped, StopValidators,
+};
 use hearth_slashing::{SigningReadiness, StorageError};
 use hearth_types::{
     AttestationData, Duty, DutyKind, Epoch, Slot, ValidatorPubkey, unsigned_attestation,
@@ -26,6 +28,7 @@ use tokio::time::{Instant, Sleep, sleep_until};
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
+use super::foreign_leaves::{RecentLeaves, SplitLeaves};
 use super::sign::check_queued;
 use crate::signing::SignerJob;
 use crate::signing_gate::{ClockReading, GATE_POLL_INTERVAL_MS, SigningGateScheduler};
@@ -50,6 +53,7 @@ pub(crate) struct GateDriver {
     /// The epoch in which the owner last resumed signing. A doppelganger's attestations up to this
     /// epoch don't stop a validator again.
     acknowledged_until: Option<Epoch>,
+    recent_leaves: RecentLeaves,
     /// Why the latest request for past attestations failed, if it did.
     block_scan_failure: Option<String>,
     /// The latest epoch in which a `block_scan_failure` was logged.
@@ -72,6 +76,7 @@ impl GateDriver {
             shows_clock_warning: false,
             stopped_validators: stopped,
             acknowledged_until: None,
+            recent_leaves: RecentLeaves::default(),
             block_scan_failure: None,
             scan_failure_logged_in: None,
         }
@@ -148,13 +153,23 @@ impl Driver {
         }
 
         self.store_fence();
-        self.start_block_scan();
+        if self.has_key_in(self.gate.scheduler.epoch()) {
+            self.start_block_scan();
+            if let Some(epoch) = self.gate.scheduler.take_epoch_in_use() {
+                self.signing_thread.record_use(epoch);
+            }
+        }
         for (peer, query) in self.gate.scheduler.begin_due_queries() {
             self.query_history(peer, query, tasks);
         }
         self.request_source_checkpoint(tasks);
         self.update_clock_warning();
         self.show_readiness();
+    }
+
+    /// Whether the cluster has anything to sign with. From Izar on, that takes a split.
+    fn has_key_in(&self, epoch: Epoch) -> bool {
+        !self.spec.is_izar(self.spec.first_slot(epoch)) || !self.splits.borrow().0.is_empty()
     }
 
     /// Highest head slot among the beacon nodes that are on the right network.
@@ -308,6 +323,7 @@ impl Driver {
                     self.gate.scheduler.end_block_scan(*response, &self.gate.stopped_validators);
                 self.show_block_scan_failure(&report);
                 self.check_against_history(&report.attestations);
+                self.check_against_splits(&report.leaves);
             }
             GateEvent::Stopped(validators) => {
                 // The reports so far covered a different set of running validators.
@@ -380,8 +396,28 @@ impl Driver {
             return;
         }
 
+        self.stop_doppelgangers(SeeOnChain(attestations));
+    }
+
+    /// Stops the validators whose signatures on the chain have a leaf outside the cluster's splits.
+    fn check_against_splits(&mut self, found: &[UsedLeaf]) {
+        let gate = &mut self.gate;
+        gate.recent_leaves.add(&self.spec, found, gate.scheduler.epoch());
+
+        let splits = Vec::from_iter(self.splits.borrow().0.iter().map(SplitLeaves::from));
+        let foreign = gate.recent_leaves.signed_elsewhere(&splits, gate.acknowledged_until);
+        if !foreign.is_subset(&gate.stopped_validators) {
+            self.stop_doppelgangers(StopValidators(foreign));
+        }
+    }
+
+    /// Sends a request that may stop validators, and reports those that it stops.
+    fn stop_doppelgangers(
+        &self,
+        request: impl Request<Reply = Result<NewlyStopped, StorageError>> + Send + 'static,
+    ) {
         let results = self.task_results.sender.clone();
-        self.write_history(SeeOnChain(attestations), move |stopped| {
+        self.write_history(request, move |stopped| {
             for validator in &stopped.validators {
                 tracing::error!(
                     validator = %validator.abbreviated(),

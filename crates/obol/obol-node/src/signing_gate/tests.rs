@@ -3,7 +3,8 @@
 use hearth_slashing::{Gap, HistoryGap, RollbackMarker, StoredGap};
 use hearth_testkit::{chain_spec, operator};
 use hearth_types::{
-    Activity, ForkName, SigningRoot, Threshold, UnsignedAttestation, ValidatorPubkey,
+    Activity, ForkName, ForkSchedule, ForkVersion, ScheduledFork, SigningRoot, Threshold,
+    UnsignedAttestation, ValidatorPubkey,
 };
 
 use super::*;
@@ -21,16 +22,20 @@ fn start_of(epoch: u64) -> UnixMillis {
 
 /// Check of a node that starts in an epoch, and has a decision of it.
 fn started(epoch: u64, reason: Option<HistoryGap>) -> SigningGateScheduler {
+    started_on(&spec(), epoch, reason)
+}
+
+fn started_on(spec: &ChainSpec, epoch: u64, reason: Option<HistoryGap>) -> SigningGateScheduler {
     let threshold = Threshold::default_for(4);
     let epoch_now = Epoch::new(epoch);
     let cluster = Cluster { me: operator(0), operators: 4, threshold, validators: BTreeMap::new() };
     let gap = reason.map(|reason| StoredGap::Open(Gap::new(reason, epoch_now)));
-    let mark = RollbackMarker { line: String::new(), starts: 1, signed: epoch_now };
+    let mark = RollbackMarker::new(String::new(), 1, epoch_now);
     let history = OpenedHistory { gap, slashed: 0, mark };
-    let last_agreed = Some(spec().first_slot(epoch_now));
+    let last_agreed = Some(spec.first_slot(epoch_now));
     SigningGateScheduler::new(
         &cluster,
-        &spec(),
+        spec,
         &history,
         last_agreed,
         ClockReading { now: start_of(epoch), monotonic_ms: 0 },
@@ -291,4 +296,39 @@ fn idle_cluster_needs_a_report_in_each_epoch_and_shows_only_a_late_one() {
     }
     task.run_until(start_of(14).saturating_add(REPORT_GRACE_SLOTS * SLOT_MS), 0);
     assert_eq!(task.take_readiness_change(), Some(SigningReadiness::Watching { attested: false }));
+}
+
+/// A chain that crosses Izar in epoch 12.
+fn izar_spec() -> ChainSpec {
+    let forks = [(ForkName::Heze, 0), (ForkName::Izar, 12)].map(|(name, epoch)| ScheduledFork {
+        name,
+        epoch: Epoch::new(epoch.into()),
+        version: ForkVersion::new([epoch; 4]),
+    });
+    let forks = ForkSchedule::new(forks.into(), Epoch::FAR_FUTURE).unwrap();
+    ChainSpec::new(spec().genesis_time, spec().genesis_validators_root, SLOT_MS, 32, forks).unwrap()
+}
+
+// Shows: idle-restart
+#[test]
+fn gate_stays_open_across_izar_and_reopens_after_a_sleep_without_any_report() {
+    let mut task = started_on(&izar_spec(), 11, None);
+    task.answer(None);
+    task.pass(0);
+    assert_eq!(task.take_readiness_change(), Some(SigningReadiness::Ready));
+    assert_eq!(task.take_epoch_in_use(), None, "before the fork");
+
+    let mut in_use = Vec::new();
+    while task.last_poll.now < start_of(15) {
+        task.pass(SLOT_MS);
+        assert!(task.signs() && task.take_readiness_change().is_none());
+        in_use.extend(task.take_epoch_in_use().map(Epoch::get));
+    }
+    assert_eq!(in_use, [12, 13, 14, 15]);
+
+    assert!(task.check_at(start_of(700), GATE_POLL_INTERVAL_MS, start_of(700)) && !task.signs());
+    assert_eq!(task.take_epoch_in_use(), None, "a restart would end the pause");
+    assert_eq!(task.answer(None).len(), 3);
+    task.pass(0);
+    assert_eq!((task.signs(), task.take_epoch_in_use()), (true, Some(Epoch::new(700))));
 }

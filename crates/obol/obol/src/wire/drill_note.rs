@@ -33,6 +33,9 @@ pub struct DutyFigures {
     /// Median time until enough partial signatures had arrived, if it's known.
     #[prost(uint32, optional, tag = "5")]
     pub complete_ms: Option<u32>,
+    /// How many of `duties` were trial signatures, which stand in for duties from Izar on.
+    #[prost(uint32, tag = "6")]
+    pub trials: u32,
 }
 
 /// Result of a drill on the node of one operator.
@@ -165,8 +168,14 @@ mod tests {
             stage: AbsenceStage::Open,
         };
         let id = absence.id(operator(0));
-        let figures =
-            DutyFigures { duties: 8, done: 8, on_time: 7, more_rounds: 1, complete_ms: Some(740) };
+        let figures = DutyFigures {
+            duties: 8,
+            done: 8,
+            on_time: 7,
+            more_rounds: 1,
+            complete_ms: Some(740),
+            trials: 0,
+        };
         for end in [
             None,
             Some(DrillEnd::Complete),

@@ -4,6 +4,9 @@
 //! node signed are compared with those that it missed. A cluster that couldn't have signed with any
 //! version, for example because too few operators were online, isn't held against the new one.
 //!
+//! From Izar on, a window may have no attestation. A trial signature that shows that this node could
+//! attest then counts as one that it signed.
+//!
 //! For example, a node that starts during epoch 100 has a first window of epochs 101 and 102. It's
 //! judged 30 seconds into epoch 103. The next window would be epochs 103 and 104.
 
@@ -40,10 +43,10 @@ pub(super) fn duty_baseline(node: &NodePresence) -> Before {
         Some(chain) if chain.epoch_ms > 0 => chain.epoch_ms,
         _ => DEFAULT_EPOCH_MS,
     };
-    let performs_duties = node
-        .clusters
-        .iter()
-        .any(|cluster| cluster.own_signing == OwnSigning::Signs && cluster.has_done_duty);
+    let performs_duties = node.clusters.iter().any(|cluster| {
+        let has_succeeded = cluster.has_done_duty || cluster.passed_trial_at().is_some();
+        cluster.own_signing == OwnSigning::Signs && has_succeeded
+    });
     Before { duties: performs_duties, epoch_ms }
 }
 
@@ -73,6 +76,8 @@ pub(super) struct Trial {
     unjudged_from_ms: u64,
     /// For each cluster, the last time that it couldn't have signed with any version.
     last_unable_ms: BTreeMap<ClusterId, u64>,
+    /// For each cluster, the time of the last trial signature that this node has passed.
+    last_passed_ms: BTreeMap<ClusterId, u64>,
 }
 
 /// Finished epochs that are ready to be judged.
@@ -84,6 +89,8 @@ pub(super) struct TrialWindow {
     baseline: Before,
     /// For each cluster, the last time that it couldn't have signed with any version.
     last_unable_ms: BTreeMap<ClusterId, u64>,
+    /// For each cluster, the time of the last trial signature that this node has passed.
+    last_passed_ms: BTreeMap<ClusterId, u64>,
 }
 
 impl Trial {
@@ -93,6 +100,7 @@ impl Trial {
             last_observed_ms: now_ms,
             unjudged_from_ms: now_ms,
             last_unable_ms: BTreeMap::new(),
+            last_passed_ms: BTreeMap::new(),
         }
     }
 
@@ -113,6 +121,9 @@ impl Trial {
             if is_unable_to_sign(seen, cluster, is_starting_up) {
                 self.last_unable_ms.insert(cluster.id, now_ms);
             }
+            if let Some(at) = cluster.passed_trial_at() {
+                self.last_passed_ms.insert(cluster.id, at.get());
+            }
         }
 
         let from_ms = self.next_epoch_ms(node.chain, epoch_ms);
@@ -126,6 +137,7 @@ impl Trial {
             period_ms: from_ms..until_ms,
             baseline: before,
             last_unable_ms: self.last_unable_ms.clone(),
+            last_passed_ms: self.last_passed_ms.clone(),
         })
     }
 
@@ -153,6 +165,11 @@ fn is_unable_to_sign(
 
     let waits_after_start = cluster.own_signing == OwnSigning::Prevented && is_starting_up;
     if cluster.is_in_drill || cluster.has_slashed_validator || waits_after_start {
+        return true;
+    }
+
+    // No version can lower a signer's floor.
+    if cluster.trial.as_ref().is_some_and(|trial| trial.is_below_own_floor) {
         return true;
     }
 
@@ -217,7 +234,12 @@ impl TrialWindow {
         let is_done =
             |duty: &&DutyRecord| duty.trace.signed_ms.is_some() && duty.mark() != Mark::Missed;
         let (done, missed): (Vec<_>, Vec<_>) = attestations.partition(is_done);
-        if done.is_empty() { Ordering::Less } else { done.len().cmp(&missed.len()) }
+        let passed_trials = self
+            .last_passed_ms
+            .iter()
+            .filter(|(cluster, at_ms)| is_judged(cluster) && **at_ms >= self.period_ms.start);
+        let signed = done.len() + passed_trials.count();
+        if signed == 0 { Ordering::Less } else { signed.cmp(&missed.len()) }
     }
 }
 
@@ -227,6 +249,7 @@ mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
     use hearth_api::duty::Trace;
     use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorState, OperatorStatus};
+    use hearth_api::xmss_splits::{SplitsView, TrialOperator, TrialView};
     use hearth_testkit::cluster_view;
     use hearth_types::Slot;
     use hearth_update::{Input, Memory, NodeConditions, Phase, Replacement, this_version};
@@ -403,6 +426,46 @@ mod tests {
         assert_eq!(window.succeeded(&can_sign(), &[duty(10, true)]), Some(true));
         let had_none = TrialWindow { baseline: Before { duties: false, ..BEFORE }, ..window };
         assert_eq!(had_none.succeeded(&can_sign(), &[]), Some(true), "no duties before");
+    }
+
+    // Shows: idle-update
+    #[test]
+    fn trial_signature_stands_in_for_attestations_after_izar() {
+        let idle = |is_signing, at_ms, own| {
+            let mut cluster = cluster(4);
+            cluster.seats[0].me = true;
+            cluster.seats[0].number = 1;
+            let last_trial = Some(TrialView { at_ms, can_sign: true, operators: vec![own] });
+            let splits = SplitsView { is_signing, last_trial, ..SplitsView::default() };
+            cluster.splits = Some(Box::new(splits));
+            running(vec![cluster])
+        };
+        let unproven = TrialOperator { number: 1, ..TrialOperator::default() };
+        let ready = TrialOperator { proven: true, ..unproven };
+        let stuck = TrialOperator { sits_out: true, ..ready };
+        let waits = TrialOperator { until_ms: Some(4 * EPOCH), ..stuck };
+        let passes = || idle(true, EPOCH, ready.clone());
+        assert!(duty_baseline(&passes()).duties);
+
+        for (name, node, missed, expected) in [
+            ("no duties", passes(), 0, Some(true)),
+            ("misses one duty", passes(), 1, None),
+            ("misses two duties", passes(), 2, Some(false)),
+            ("can't sign", idle(true, EPOCH, unproven), 0, Some(false)),
+            ("sits out until its floor", idle(true, EPOCH, waits), 0, None),
+            ("sits out without an end", idle(true, EPOCH, stuck), 0, Some(false)),
+            (
+                "only signed before these epochs",
+                idle(true, EPOCH - 1, ready.clone()),
+                0,
+                Some(false),
+            ),
+            ("before Izar", idle(false, EPOCH, ready.clone()), 0, Some(false)),
+        ] {
+            let window = next_window(&mut Trial::new(EPOCH), &node, false);
+            let duties = vec![duty(EPOCH, false); missed];
+            assert_eq!(window.succeeded(&node, &duties), expected, "{name}");
+        }
     }
 
     #[test]

@@ -107,6 +107,9 @@ impl PeerTrialProgress {
         let name = &cluster.operator(number)?.leading_name;
         let since = time(since_ms);
         let from = time(from_ms);
+        if self.total_attestations == 0 && cluster.trial.is_some() {
+            return Some(text!("update.turn.idle", name, since, from));
+        }
         Some(text!(
             "update.turn.later",
             name,

@@ -193,7 +193,7 @@ mod tests {
     #[test]
     fn newer_rollback_marker_outlasts_the_move() {
         let marker = |line: &str, starts, signed| {
-            Some(RollbackMarker { line: line.into(), starts, signed: Epoch::new(signed) })
+            Some(RollbackMarker::new(line.into(), starts, Epoch::new(signed)))
         };
         let here = SystemTime::now() - 2 * DAY;
         let there = SystemTime::now() - 3 * DAY;

@@ -204,7 +204,7 @@ impl Node {
         let newest = self.disk.rows.last().map(|row| epoch(row.0.target));
         let signed =
             newest.max(self.disk.watermark.map(|watermark| watermark.target)).unwrap_or_default();
-        let mark = RollbackMarker { line: String::new(), starts: 1, signed };
+        let mark = RollbackMarker::new(String::new(), 1, signed);
         OpenedHistory { gap: self.disk.gap, slashed: 0, mark }
     }
 

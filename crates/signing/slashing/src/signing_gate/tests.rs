@@ -13,7 +13,7 @@ fn start_of(
     gap: Option<StoredGap>,
     (signed, now): (u64, u64),
 ) -> SigningGate {
-    let mark = RollbackMarker { line: String::new(), starts: 1, signed: Epoch::new(signed) };
+    let mark = RollbackMarker::new(String::new(), 1, Epoch::new(signed));
     let history = OpenedHistory { gap, slashed: 0, mark };
     let threshold = Threshold::new(threshold, operators).unwrap();
     let mut check = SigningGate::new(operators, threshold, &history, Epoch::new(now));
@@ -768,5 +768,82 @@ fn sleep_before_the_answers_arrive_turns_a_restart_into_a_pause_if_it_skips_an_e
 
         let expected = SigningReadiness::Asking { heard: 0, needed, last: Epoch::new(last) };
         assert_eq!(poll(&mut check, now), expected, "woke up in epoch {now}");
+    }
+}
+
+/// Start of one of four operators, whose last decision is as old as its last attestation. Izar
+/// begins in epoch 20.
+fn start_with_izar(signed: u64, used_until: u64, now: u64) -> SigningGate {
+    let mut mark = RollbackMarker::new(String::new(), 1, Epoch::new(signed));
+    mark.used_until = Epoch::new(used_until);
+    let history = OpenedHistory { gap: None, slashed: 0, mark };
+    let mut check = SigningGate::new(4, Threshold::default_for(4), &history, Epoch::new(now));
+    check.set_izar(Epoch::new(20));
+    check.see_signed_decision(Epoch::new(signed));
+    check
+}
+
+// Shows: idle-restart
+#[test]
+fn idle_cluster_needs_answers_but_no_silence_after_izar() {
+    for (name, used_until, answers, first) in [
+        ("restart", 899, 2, 900),
+        ("restart with one answer", 900, 1, 901),
+        ("outage of the whole cluster", 898, 3, 900),
+        ("outage, and one operator stays off", 898, 2, 902),
+    ] {
+        let mut check = start_with_izar(25, used_until, 900);
+        answer(&mut check, 1..=answers, true);
+        for now in 900..905 {
+            poll(&mut check, now);
+            let epoch = Epoch::new(now);
+            assert_eq!(check.may_sign(epoch), now >= first, "{name}, epoch {now}");
+            assert!(!check.awaits_silence(epoch), "{name}");
+            assert_eq!(check.epoch_needing_report(epoch), None, "{name}");
+        }
+    }
+}
+
+#[test]
+fn only_a_doppelganger_that_was_seen_closes_the_gate_at_izar() {
+    for (chain, before, first) in [
+        (Activity::Silent, SigningReadiness::Ready, 20),
+        (Activity::Attested, SigningReadiness::Watching { attested: true }, 21),
+    ] {
+        let mut check = start_with_izar(10, 0, 19);
+        answer(&mut check, 1..4, true);
+        assert_eq!(poll(&mut check, 19), SigningReadiness::Watching { attested: false });
+        assert_eq!(watch(&mut check, 19, |_| chain), before);
+        for now in 20..24 {
+            assert_eq!(check.may_sign(Epoch::new(now)), now >= first, "{chain:?}, epoch {now}");
+        }
+    }
+}
+
+#[test]
+fn refused_source_is_checked_again_without_a_duty_after_izar() {
+    let mut check = start_with_izar(30, 30, 30);
+    answer(&mut check, 1..4, true);
+    check.see_source(Epoch::new(27), Epoch::new(30));
+    check.see_refused_source(Epoch::new(27));
+    assert_eq!(poll(&mut check, 30), SigningReadiness::SourceBehind);
+    assert_eq!([30, 31].map(|now| check.wants_source(Epoch::new(now))), [false, true]);
+
+    check.see_source(Epoch::new(30), Epoch::new(31));
+    assert!(ready(&check, 31) && !check.wants_source(Epoch::new(32)));
+}
+
+#[test]
+fn marker_keeps_its_last_use_across_starts_unless_that_is_in_the_future() {
+    for (used_until, kept) in [(0, 0), (30, 30), (31, 0)] {
+        let mut db = crate::SlashingDb::in_memory(hearth_types::Root::new([7; 32])).unwrap();
+        let mut mark = db.open_history(None, Epoch::new(9)).unwrap().mark;
+        mark.used_until = Epoch::new(used_until);
+        let json = serde_json::to_string(&mark).unwrap();
+        assert_eq!(json.contains("used_until"), used_until > 0);
+
+        let stored = serde_json::from_str(&json).unwrap();
+        let opened = db.open_history(Some(&stored), Epoch::new(30)).unwrap();
+        assert_eq!(opened.mark.used_until, Epoch::new(kept));
     }
 }

@@ -83,7 +83,7 @@ pub fn start(
     gap: Option<StoredGap>,
     now: Epoch,
 ) -> SigningGate {
-    let mark = RollbackMarker { line: String::new(), starts: 1, signed: db.newest_target() };
+    let mark = RollbackMarker::new(String::new(), 1, db.newest_target());
     let mut check =
         SigningGate::new(operators, threshold, &OpenedHistory { gap, slashed: 0, mark }, now);
     check.see_decision(Epoch::FAR_FUTURE);

@@ -390,7 +390,7 @@ async fn new_key_shares_wait_for_the_steps_of_the_others() {
     let folder = home.changed(CLUSTERS, Some(now));
     let mut book = home.open(&folder, OldCluster { lock: NEW, ..home.old() });
     let signs = |book: &SwitchBook, epoch: Epoch| {
-        let mark = RollbackMarker { line: String::new(), starts: 1, signed: now };
+        let mark = RollbackMarker::new(String::new(), 1, now);
         let history = OpenedHistory { gap: None, slashed: 0, mark };
         let mut check = SigningGate::new(4, Threshold::default_for(4), &history, now);
         check.set_first_epoch(book.first_epoch(home.node.context().spec));

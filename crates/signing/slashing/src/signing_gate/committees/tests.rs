@@ -8,7 +8,7 @@ const SECOND: ValidatorPubkey = ValidatorPubkey::new([2; 48]);
 
 /// Start in an epoch with a history in which both have signed until another one.
 fn start(gap: Option<StoredGap>, signed: u64, now: u64) -> SigningGate {
-    let mark = RollbackMarker { line: String::new(), starts: 1, signed: Epoch::new(now) };
+    let mark = RollbackMarker::new(String::new(), 1, Epoch::new(now));
     let past = ValidatorPast { signed: Some(Epoch::new(signed)), fence: Epoch::new(2) };
     let history = OpenedHistory { gap, slashed: 0, mark };
     let pasts = [(FIRST, past), (SECOND, past)].into();
@@ -267,7 +267,7 @@ fn restart_ends_only_the_handover_of_a_key_share_that_has_signed() {
 fn key_share_whose_signatures_may_be_pruned_needs_silence_and_gets_a_bound_only_after_an_attestation()
  {
     for (attested_until, bound) in [(0, 0), (4_998, 4_998)] {
-        let mark = RollbackMarker { line: String::new(), starts: 1, signed: Epoch::new(5_000) };
+        let mark = RollbackMarker::new(String::new(), 1, Epoch::new(5_000));
         let history = OpenedHistory { gap: None, slashed: 0, mark };
         let mut check =
             SigningGate::for_committees(&history, [].into(), Epoch::new(5_000), Epoch::new(5_000));
@@ -286,7 +286,7 @@ fn key_share_whose_signatures_may_be_pruned_needs_silence_and_gets_a_bound_only_
 fn watermark_is_the_bound_of_an_unused_key_share_only_until_pruning_may_have_raised_it() {
     let bounds = [2, 3].map(|after| {
         let now = Epoch::new(RETENTION_EPOCHS + after);
-        let mark = RollbackMarker { line: String::new(), starts: 1, signed: now };
+        let mark = RollbackMarker::new(String::new(), 1, now);
         let history = OpenedHistory { gap: None, slashed: 0, mark };
         let pasts = [(FIRST, ValidatorPast { signed: None, fence: Epoch::new(30) })].into();
         let mut check = SigningGate::for_committees(&history, pasts, now, now);
