@@ -51,6 +51,7 @@ mod registration;
 mod report;
 mod rpc;
 mod seat_command;
+mod split_key;
 mod supervise;
 mod tray;
 mod wallet;

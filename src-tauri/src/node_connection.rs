@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::client::{Client, Subscription};
+use hearth_api::client::{Client, Subscription, open_socket};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::follow::ViewEvent;
+use hearth_api::local::Stream;
 use hearth_api::message::Role;
 use hearth_api::view::{HEARTBEAT_MS, NodeView};
 use hearth_remote::Link;
@@ -60,6 +61,14 @@ impl Endpoint {
         match self {
             Self::Folder(folder) => Client::connect(folder, Role::Window).await,
             Self::Server(link) => link.session()?.node().await,
+        }
+    }
+
+    /// Connects without sending anything, for a child process.
+    pub(crate) async fn open_socket(&self) -> Result<Box<dyn Stream>, UiError> {
+        match self {
+            Self::Folder(folder) => open_socket(folder).await,
+            Self::Server(link) => link.session()?.open_socket().await,
         }
     }
 }

@@ -22,6 +22,7 @@ use tauri::{AppHandle, Emitter, Manager};
 use crate::launch::Launcher;
 use crate::node_connection::{Endpoint, NodeConnection};
 use crate::report::CollectedReport;
+use crate::split_key::KeySplitter;
 use crate::wallet::WalletHandle;
 use saved::{Saved, SavedServer};
 use server::Server;
@@ -43,6 +44,7 @@ pub(crate) struct Node {
     /// The transactions that this node has prepared.
     pub(crate) wallet: WalletHandle,
     pub(crate) report: CollectedReport,
+    pub(crate) splitter: KeySplitter,
 }
 
 impl Node {
@@ -57,6 +59,7 @@ impl Node {
             connection: connect(app, endpoint, id),
             wallet: WalletHandle::default(),
             report: CollectedReport::default(),
+            splitter: KeySplitter::default(),
         })
     }
 

@@ -21,9 +21,10 @@ use hearth_wallet::PlanSource;
 use serde_json::{Value, json};
 
 use crate::named_files::NamedFiles;
-use crate::node_connection::LocalNode;
+use crate::node_connection::{Endpoint, LocalNode};
 use crate::opener::show_file;
 use crate::report::{CollectedReport, read_stopped_node_log};
+use crate::split_key::{KeySplitter, Place};
 use crate::wallet::{SaveTextRequest, WalletHandle, parse};
 use files::PracticeFiles;
 pub(crate) use process::PracticeKind;
@@ -39,6 +40,7 @@ pub(crate) struct Practice {
     named_files: NamedFiles,
     report: CollectedReport,
     wallet: WalletHandle,
+    splitter: KeySplitter,
     /// Simulates the setting that starts the app at sign-in.
     starts_at_login: AtomicBool,
     /// Simulates the service that starts the node at boot.
@@ -56,6 +58,7 @@ impl Practice {
             named_files: NamedFiles::default(),
             report: CollectedReport::default(),
             wallet: WalletHandle::default(),
+            splitter: KeySplitter::default(),
             starts_at_login: AtomicBool::new(false),
             always_on: AtomicBool::new(false),
         })
@@ -97,6 +100,15 @@ impl Practice {
                 })
             }
             "app_choose" => json!(self.files.choose(&parse(request)?)),
+            "app_split_key" => {
+                let files = &self.process.files;
+                let place = Place {
+                    program: self.program.clone(),
+                    node: Endpoint::Folder(folder.clone()),
+                    work: Some(files.join("dealt-splits")),
+                };
+                self.splitter.handle(place, request, async { Ok(json!(files)) }).await?
+            }
             "app_save_text" => {
                 let SaveTextRequest { name, text } = parse(request)?;
                 json!(self.files.save(&name, &text)?)

@@ -27,6 +27,7 @@ use crate::opener::{open_address, open_settings, show_file};
 use crate::registration::choose_registration;
 use crate::report::read_stopped_node_log;
 use crate::seat_command::seat_command;
+use crate::split_key::Place;
 use crate::wallet::{parse, save_text};
 use crate::web_page::open_page;
 use crate::{local_network, window};
@@ -162,6 +163,14 @@ async fn handle_for_real_node(
         }
         "app_save_transaction" => node.wallet.save(app, request).await.inspect(allow_showing),
         "app_choose_registration" => choose_registration(app, &node.wallet, request).await,
+        "app_split_key" => {
+            let launcher = app.state::<Launcher>();
+            let local = || Endpoint::Folder(launcher.folder().to_owned());
+            let endpoint = server.map_or_else(local, |server| server.endpoint());
+            let place =
+                Place { program: launcher.program().to_owned(), node: endpoint, work: None };
+            node.splitter.handle(place, request, choose(app, json!({ "what": "folder" }))).await
+        }
         "app_seat_command" => seat_command(&parse(request)?).map(|built| json!(built)),
         "app_save_text" => save_text(app, request).await.inspect(allow_showing),
         _ => match server {

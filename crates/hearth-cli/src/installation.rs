@@ -34,6 +34,12 @@ pub(crate) fn state_folder() -> PathBuf {
     locate().folder().to_owned()
 }
 
+/// Where the splits of leanXMSS keys wait until the node has them. There may be no data directory
+/// on this computer.
+pub(crate) fn dealer_folder() -> PathBuf {
+    state_folder().join("dealt-splits")
+}
+
 /// Passes `--state-dir` on to child processes, such as the signer. Call it only while no other
 /// thread is running.
 #[allow(unsafe_code, reason = "other crates start the children, which inherit the environment")]

@@ -30,6 +30,8 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     ("hearth clients install", "Choice of clients", "client program seat for-ssv"),
     ("hearth keys combine", "Key shares", "backup passphrase-file cluster-dir"),
     ("hearth keys combine", "Full keys", "output-dir password-file output-history slashing-protection"),
+    ("hearth keys split-xmss", "Without prompts", "password-file no-other-client start code accept wait"),
+    ("hearth keys split-xmss", "Private networks", "first-epoch epochs period"),
     ("hearth safe sign", "Confirmations and overrides", "confirm-assignment new-wallet asked-by confirm-checked override-fork-check override-checklist"),
     ("hearth ssv", "Deposit", "withdrawal-address compounding deposit-amount"),
     ("hearth ssv", "Operators", "operator operators-file operators-from new-operator"),

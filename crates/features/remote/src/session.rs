@@ -73,6 +73,11 @@ impl Session {
         Client::over(self.socket().await?, Role::Window).await
     }
 
+    /// Like [`Self::node`], but without sending anything.
+    pub async fn open_socket(&self) -> Result<Box<dyn hearth_api::local::Stream>, UiError> {
+        Ok(Box::new(self.socket().await?))
+    }
+
     pub async fn task<T: DeserializeOwned>(&self, task: Task) -> Result<T, UiError> {
         self.ask(Ask::Task(task)).await
     }

@@ -62,6 +62,8 @@ pub enum Task {
     Report,
     /// Returns the minutes by which the local time is ahead of UTC.
     Zone,
+    /// Returns the leanXMSS keys that the validator clients there load.
+    XmssClients,
 }
 
 /// A file on the server for the app to fetch.

@@ -10,6 +10,7 @@ mod report_exit;
 mod run_script;
 pub(super) mod signer;
 mod stop_reason;
+mod xmss_owner;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -68,6 +69,9 @@ pub(crate) enum Command {
     /// Hold full keys while they're being split. Used by hearth run and hearth ssv split.
     #[command(hide = true)]
     KeySplitter(signer::SplitterArguments),
+    /// Take one step of hearth keys split-xmss. Used by the app.
+    #[command(hide = true)]
+    XmssOwner,
     /// Print a keychain entry. Used by hearth signer.
     #[cfg(target_os = "linux")]
     #[command(hide = true)]
@@ -92,6 +96,7 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::RunScript(arguments) => run_script::run(&arguments),
         Command::Signer(arguments) => signer::run(&arguments),
         Command::KeySplitter(arguments) => signer::split(&arguments),
+        Command::XmssOwner => xmss_owner::run(),
         #[cfg(target_os = "linux")]
         Command::KeychainEntry { entry } => crate::keychain::print_entry(&entry),
     }

@@ -5,6 +5,7 @@
 //! have destroyed theirs, so they're listed too.
 
 pub(crate) mod combine;
+mod split_xmss;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -20,6 +21,7 @@ use hearth_api::keys::{
 use hearth_api::view::NodeState;
 use hearth_types::ClusterId;
 
+use self::split_xmss::text::SplitTexts;
 use crate::commands::cluster::key_change::{self, Change};
 use crate::node::which::ClusterArguments;
 use crate::node::{NodeArguments, run_node_command};
@@ -75,6 +77,15 @@ enum Command {
         #[arg(long)]
         yes: bool,
     },
+    /// Split your validators' new keys for Izar among the operators, or accept a split.
+    ///
+    /// The owner runs this with the keystores, which never leave their computer. Every other
+    /// operator runs it without arguments, to compare the words and accept. Renewing a split works
+    /// the same way. Izar follows drafts that may still change.
+    #[command(
+        after_help = "Examples:\n  hearth keys split-xmss validator_keys\n  hearth keys split-xmss"
+    )]
+    SplitXmss(Box<split_xmss::Arguments>),
     /// Rebuild full validator keys from the operators' key shares.
     ///
     /// This needs the backups or Charon directories of enough operators to meet the threshold. Every
@@ -124,6 +135,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         Command::Lost { operator, yes } => with_node(arguments, async |node, cluster| {
             confirm_lost(node, cluster, *operator, *yes, json).await
         }),
+        Command::SplitXmss(options) => with_node(arguments, async |node, cluster| {
+            split_xmss::run(options, node, cluster).await
+        }),
         Command::Combine { arguments, inherited } => {
             // Ignoring `--data-dir` or `--cluster` would silently combine the key shares in another
             // directory.
@@ -157,12 +171,20 @@ async fn show(
 ) -> anyhow::Result<ExitCode> {
     // Request the state first. If the node loads its clusters between the two requests, an empty
     // list of keys still comes with the state `Starting`.
-    let state = node.status(StatusRequest {}).await?.node.state;
+    let view = node.status(StatusRequest {}).await?;
     let keys = node.keys(KeysRequest { cluster }).await?;
 
-    match starting_text(&keys, &state) {
+    match starting_text(&keys, &view.node.state) {
         Some(starting) if !json => output::line(starting),
         _ => print_keys(&keys, json),
+    }
+
+    if !json
+        && let Ok(Some(cluster)) = view.cluster(cluster)
+        && let Some(splits) = &cluster.splits
+    {
+        let state = SplitTexts::new(cluster).state(splits, now_ms());
+        output::line(format!("\n{}", state.join("\n").trim_start()));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -4,7 +4,7 @@
 use clap::ArgMatches;
 
 /// Commands that need no node, or that Hearth itself starts, with all their subcommands.
-const UNRELATED: [&str; 16] = [
+const UNRELATED: [&str; 17] = [
     "version",
     "completions",
     "man-pages",
@@ -14,6 +14,7 @@ const UNRELATED: [&str; 16] = [
     "cluster verify",
     "signer",
     "key-splitter",
+    "xmss-owner",
     "keychain-entry",
     "run-script",
     "remote",

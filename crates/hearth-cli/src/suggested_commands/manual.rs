@@ -8,7 +8,7 @@ use regex::Regex;
 use super::{Suggestion, TREE, assert_all_are_visible, files, in_line, read, root};
 
 /// Options that the manual shows for Charon, Ethereum clients and package managers.
-const OPTIONS_OF_OTHER_PROGRAMS: [&str; 13] = [
+const OPTIONS_OF_OTHER_PROGRAMS: [&str; 15] = [
     "beacon",
     "distributed",
     "exit-epoch",
@@ -22,6 +22,8 @@ const OPTIONS_OF_OTHER_PROGRAMS: [&str; 13] = [
     "keymanager",
     "rpc",
     "validator-api-enabled",
+    "xmss-keys-dir",
+    "xmss-mnemonic-file",
 ];
 
 #[test]

@@ -107,7 +107,7 @@ impl fmt::Display for KeyObstacle {
 
 /// Says who can sign with a registered key, and what it costs if nobody does.
 pub fn who_signs(obstacle: Option<&KeyObstacle>) -> String {
-    let reason = obstacle.map_or_else(|| text!("izar.cannotSignYet"), KeyObstacle::to_string);
+    let reason = obstacle.map_or_else(|| text!("izar.mustSplit"), KeyObstacle::to_string);
     text!("izar.whoSigns", reason)
 }
 

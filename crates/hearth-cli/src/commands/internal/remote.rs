@@ -62,6 +62,7 @@ impl Host for Server {
             Task::Log => self.output_of(&["logs", "--limit", &MAX_LINES.to_string()]).await,
             Task::Report => self.output_of(&["doctor", "report", "--preview"]).await,
             Task::Zone => Ok(json!(clock::utc_offset_minutes(clock::now()))),
+            Task::XmssClients => Ok(json!(hearth_xmss_owner::ClientSurvey::of_this_computer())),
         };
         let code = if task == Task::Start { ErrorCode::NotRunning } else { ErrorCode::Unreadable };
         done.map_err(|error| UiError::because(code, format!("{error:#}")))
