@@ -140,7 +140,7 @@ impl BeaconNodes {
     }
 
     /// Whether the chain has attestations of these validators in a past epoch, read from their
-    /// rewards. From Izar on, `false` may only mean that a validator had no duty.
+    /// rewards. From Izar on, it is also `true` for a validator that had no duty.
     pub async fn attested(
         &self,
         epoch: Epoch,

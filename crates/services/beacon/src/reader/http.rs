@@ -244,7 +244,14 @@ impl ChainSource for NodeSource<'_> {
         // the owner may have since allowed it in their proxy.
         self.node.absent_routes.remove(OptionalRoute::AttestationRewards);
         let rewards = self.node.attestation_rewards(epoch, validators).await;
-        Ok(rewards.map_err(|error| BeaconFailure::from(&error))?.attested())
+        let rewards = rewards.map_err(|error| BeaconFailure::from(&error))?;
+        if !self.spec.is_izar(self.spec.first_slot(epoch)) {
+            return Ok(rewards.attested());
+        }
+
+        // A validator without a duty gets zeros, so only a payment proves an attestation.
+        let each = rewards.validators.iter();
+        Ok(each.map(|(index, reward)| (*index, reward.source > 0 || reward.target > 0)).collect())
     }
 
     fn note(&self, now: Slot, outcome: Result<(), &ReadFailure>) {
