@@ -39,6 +39,7 @@ jobs:
           - { tests: -p hearth-ssv-duties --test ssv_duties heze, seeds: 200 }
           - { tests: -p hearth-xmss --test official, seeds: 1000 }
           - { tests: -p hearth-signer-process --test it search, seeds: 1000 }
+          - { tests: -p hearth-obol-node --lib splits::transfer::tests, seeds: 10000 }
     runs-on: ubuntu-24.04
     container: rust:1.100.1-bookworm
     env:

@@ -50,6 +50,7 @@ const EXCEPTIONS: &[(&str, usize)] = &[
     ("obol/obol-node/src/peer_protocols/block_roots.rs", 2),
     ("obol/obol-node/src/peer_protocols/duty_accounts.rs", 2),
     ("obol/obol-node/src/peer_protocols/key_shares.rs", 1),
+    ("obol/obol-node/src/peer_protocols/splits.rs", 1),
     ("obol/obol-node/src/peer_protocols/switch.rs", 1),
     ("obol/obol-node/src/peer_protocols/switch/steps.rs", 1),
     ("services/api/src/server.rs", 3),

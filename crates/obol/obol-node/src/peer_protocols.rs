@@ -21,6 +21,7 @@ mod peer_configs;
 mod peer_info;
 mod peer_programs;
 mod rounds;
+mod splits;
 mod switch;
 #[cfg(test)]
 mod test_node;
@@ -238,6 +239,8 @@ pub(crate) struct PeerProtocols {
     pub(crate) requests: change_requests::RequestBook,
     /// Block roots, for checking a new beacon node.
     pub(crate) roots: block_roots::BlockRoots,
+    /// The delivery of splits.
+    pub(crate) splits: splits::SplitRequests,
     /// The operators' signed notes.
     notes: NoteBook,
     /// Proofs that each operator holds its key shares.
@@ -282,6 +285,7 @@ impl PeerProtocols {
             key_shares: KeyShareProofs::new(has_client),
             requests: change_requests::RequestBook::default(),
             roots: block_roots::BlockRoots::default(),
+            splits: splits::SplitRequests::default(),
         };
 
         status.show(protocols.peer_info.view_part());
@@ -300,7 +304,7 @@ impl PeerProtocols {
         self.notes.subscribe_to_deposits()
     }
 
-    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 8] {
+    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 9] {
         let Self {
             peer_info,
             fee_recipient,
@@ -310,12 +314,23 @@ impl PeerProtocols {
             key_shares,
             requests,
             roots,
+            splits,
         } = self;
-        [peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests, roots]
+        [
+            peer_info,
+            fee_recipient,
+            duty_accounts,
+            switch,
+            notes,
+            key_shares,
+            requests,
+            roots,
+            splits,
+        ]
     }
 
     /// Describes the protocols, for registering them with the network.
-    pub(crate) fn protocols(&mut self) -> [Protocol; 8] {
+    pub(crate) fn protocols(&mut self) -> [Protocol; 9] {
         self.all().map(|exchange| {
             let (id, max_frame_bytes) = exchange.protocol();
             Protocol { id, max_frame_bytes, pattern: Pattern::RequestResponse }

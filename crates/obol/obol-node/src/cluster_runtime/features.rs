@@ -14,11 +14,13 @@ use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan, VerifyOptions};
 use hearth_home::folder::DataFolder;
 use hearth_monitor::Services;
 use hearth_monitor::registrations::GuardedCluster;
+use hearth_obol::wire::splits::SPLITS_PROTOCOL;
 use hearth_obol_duties::PartialSet;
+use hearth_p2p::Host;
 use hearth_runtime::Tasks;
 use hearth_settings::Settings;
 use hearth_slashing_data::RunningHistory;
-use hearth_types::{OperatorIndex, operators_needed};
+use hearth_types::{Network, OperatorIndex, operators_needed};
 use tokio::sync::mpsc;
 
 use super::start::ObolServices;
@@ -35,6 +37,7 @@ use crate::registration_watch::RegistrationWatch;
 use crate::shared_notes::SharedNotes;
 use crate::signing::SignerJob;
 use crate::signing_history::SigningHistoryHandle;
+use crate::splits::{Delivery, DeliveryContext, Members, SplitsHandle};
 use crate::ssv_watch::SsvWatch;
 use crate::stake_notes::StakeNotes;
 use crate::task_result::TaskResult;
@@ -84,6 +87,8 @@ pub struct RunningHandles {
     pub obol_api: Arc<ObolApi>,
     /// The charter (the operators' service targets), and monthly reports on it.
     pub charter: Arc<CharterHandle>,
+    /// The delivery of the validators' keys for Izar.
+    pub splits: SplitsHandle,
     /// The other request and response protocols between the nodes.
     pub peer_protocols: PeerProtocolsHandle,
 }
@@ -95,6 +100,7 @@ pub(super) struct Features<'a> {
     pub(super) settings: &'a Settings,
     pub(super) services: &'a Services,
     pub(super) node: &'a ObolServices,
+    pub(super) host: &'a Host,
     pub(super) protocols: &'a PeerProtocols,
     /// Sends commands to `protocols`, once the event loop owns them.
     pub(super) peers: PeerProtocolsHandle,
@@ -163,6 +169,7 @@ impl Features<'_> {
             },
             shared: self.shared_notes(),
             absence: self.start_absences(),
+            splits: self.start_splits(),
             obol_api: self.obol_api(signed_exits),
             descriptions: DescriptionsHandle::new(path, cluster.operators, events.clone()),
             signing_history: RunningHistory::new(
@@ -231,6 +238,37 @@ impl Features<'_> {
         self.tasks
             .start("the messages to offline operators", contact_task, |task| Box::pin(task.run()));
         handle
+    }
+
+    fn start_splits(&mut self) -> SplitsHandle {
+        let ClusterMember { cluster, operators, lock_hash, fork_version, facts, .. } = self.member;
+        let host = self.host.clone();
+        let splits = Delivery::open(DeliveryContext {
+            folder: self.folder.path().to_owned(),
+            members: Members {
+                id: *lock_hash,
+                me: cluster.me,
+                operators: operators.iter().map(|key| hex::encode(key.to_bytes())).collect(),
+                threshold: facts.needed,
+                validators: cluster.validators.keys().copied().collect(),
+            },
+            public_network: Network::public().find(|it| it.fork_version == *fork_version),
+            is_practice: *fork_version == Network::practice().fork_version,
+            spec: Arc::clone(&self.services.spec),
+            beacon: Arc::clone(&self.services.beacon),
+            view: self.services.view.clone(),
+            events: self.services.events.clone(),
+            signer: self.signing.clone().into(),
+            ask_peer: Box::new(move |peer, request| {
+                let host = host.clone();
+                Box::pin(async move { host.request(peer, SPLITS_PROTOCOL, request).await.ok() })
+            }),
+            free_space: |path| fs4::available_space(path),
+        });
+
+        let state = Arc::clone(&splits);
+        self.tasks.start("the delivery of splits", state, |splits| Box::pin(splits.run()));
+        splits
     }
 
     /// Starts the task that checks whether any of our validators is also registered with SSV

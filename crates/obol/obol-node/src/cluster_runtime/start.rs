@@ -157,6 +157,7 @@ impl OpenCluster {
             settings: &settings,
             services: &services,
             node: &node,
+            host: &host,
             protocols: &peer_protocols,
             peers: PeerProtocolsHandle::new(protocol_events.sender.clone()),
             driver: results.sender.clone(),
@@ -164,6 +165,7 @@ impl OpenCluster {
             tasks: &mut tasks,
         };
         let handles = features.start(exits_to_exchange);
+        peer_protocols.splits.set_delivery(Arc::clone(&handles.splits));
 
         let ClusterMember {
             identity,

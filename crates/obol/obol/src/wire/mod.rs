@@ -40,6 +40,7 @@ pub mod seen_note;
 pub mod shared_note;
 mod signed;
 pub mod signing_history;
+pub mod splits;
 pub mod stake_note;
 pub mod state_note;
 pub mod switch;

@@ -160,18 +160,16 @@ impl ClusterCommands for ClusterHandler {
             .await
     }
 
-    async fn plan_splits(&self, _request: PlanSplitsRequest) -> Result<SplitPlan, UiError> {
-        Err(Feature::KeyShares.refusal(None))
+    async fn plan_splits(&self, request: PlanSplitsRequest) -> Result<SplitPlan, UiError> {
+        self.clusters.running(request.cluster, Feature::KeyShares)?.splits.plan(request).await
     }
 
-    async fn change_splits(&self, _request: ChangeSplitsRequest) -> Result<SplitsView, UiError> {
-        Err(Feature::KeyShares.refusal(None))
+    async fn change_splits(&self, request: ChangeSplitsRequest) -> Result<SplitsView, UiError> {
+        let handles = self.clusters.running(request.cluster, Feature::KeyShares)?;
+        handles.splits.change(request.action).await
     }
 
-    async fn upload_split(
-        &self,
-        _request: UploadSplitRequest,
-    ) -> Result<UploadSplitReply, UiError> {
-        Err(Feature::KeyShares.refusal(None))
+    async fn upload_split(&self, request: UploadSplitRequest) -> Result<UploadSplitReply, UiError> {
+        self.clusters.running(request.cluster, Feature::KeyShares)?.splits.upload(request).await
     }
 }

@@ -1,0 +1,220 @@
+//! The user's steps in a handover: the share key, the offer, and accepting it. Also destroys splits.
+
+use hearth_api::error::UiError;
+use hearth_api::xmss_splits::{DealtSplit, MAX_OFFERED_SPLITS, SplitAction, SplitsView};
+use hearth_home::clock;
+use hearth_obol::wire::splits::{MAX_OFFERED, OfferedSplit, Parcel, SplitRequest};
+use hearth_signer::splits::SplitRefusal;
+use hearth_signer_process::{AcceptSplit, ForgetSplit, HexBytes, NewShareKey};
+use hearth_text::text;
+use hearth_types::{OperatorIndex, Root};
+use hearth_xmss::split::Description;
+
+use super::Delivery;
+use super::own_offer::{OwnOffer, OwnSplit};
+use super::state::Stored;
+use super::tables::table_bytes;
+
+const _: () = assert!(MAX_OFFERED_SPLITS == MAX_OFFERED, "an offer has to reach the peers");
+
+/// About the size of the official deposit tool's VRF cache.
+pub(super) const VRF_CACHE_BYTES: u64 = 3 << 20;
+
+impl Delivery {
+    pub async fn change(&self, action: SplitAction) -> Result<SplitsView, UiError> {
+        match action {
+            SplitAction::Start => self.start().await?,
+            SplitAction::Cancel => {
+                let _shares = self.shares_lock.lock().await;
+                self.store_offer(OwnOffer::default()).await?;
+                self.destroy_share_key().await?;
+            }
+            SplitAction::Offer { splits } => Box::pin(self.offer(splits)).await?,
+            SplitAction::Accept { offer } => Box::pin(self.accept_offer(offer)).await?,
+            SplitAction::Decline { offer } => self.update(|state| {
+                let peers = state.offered_by(offer);
+                state.declined.extend(peers.into_iter().map(|(peer, _)| (peer, offer)));
+            }),
+        }
+        Ok(self.view())
+    }
+
+    async fn start(&self) -> Result<(), UiError> {
+        self.check_operators()?;
+        let _shares = self.shares_lock.lock().await;
+        if self.state().recipient.is_none() {
+            self.create_share_key().await?;
+        }
+        self.update(|state| state.asks_for_keys = true);
+        Ok(())
+    }
+
+    /// The caller has locked the shares, as for the next two.
+    pub(super) async fn create_share_key(&self) -> Result<(), UiError> {
+        let key = self.ask_signer(NewShareKey).await?.map_err(signer_refused)?;
+        let recipient = key.recipient.clone();
+        self.in_folder(move |folder| folder.store_share_key(&key)).await?;
+        self.update(|state| state.recipient = Some(recipient));
+        Ok(())
+    }
+
+    async fn destroy_share_key(&self) -> Result<(), UiError> {
+        self.in_folder(|folder| folder.destroy_share_key()).await?;
+        self.update(|state| {
+            state.recipient = None;
+            state.asks_for_keys = false;
+        });
+        Ok(())
+    }
+
+    pub(super) async fn store_offer(&self, offer: OwnOffer) -> Result<(), UiError> {
+        let offer = self.in_folder(move |folder| offer.write(folder.0).map(|()| offer)).await?;
+        self.update(|state| state.offer = offer);
+        Ok(())
+    }
+
+    async fn offer(&self, splits: Vec<DealtSplit>) -> Result<(), UiError> {
+        if splits.is_empty() || splits.len() > MAX_OFFERED {
+            return Err(UiError::value_refused(text!("splits.count", limit = MAX_OFFERED)));
+        }
+
+        let members = &self.node.members;
+        let mut offer = OwnOffer::default();
+        let mut parcels = Vec::new();
+        for DealtSplit { description, shares } in splits {
+            let parsed = parse(&description)?;
+            if shares.len() != members.operators.len() {
+                return Err(damaged());
+            }
+
+            let mut shares = Vec::from_iter(shares.into_iter().map(Some));
+            let share = shares.get_mut(members.me.position()).and_then(Option::take);
+            let share = share.ok_or_else(damaged)?;
+            offer.0.push(((&parsed).into(), OwnSplit { description: description.clone(), shares }));
+            parcels.push((parsed, Parcel { description, share }));
+        }
+
+        // The others only hear of an offer that this node's own signer has accepted.
+        let _shares = self.shares_lock.lock().await;
+        self.accept(parcels).await?;
+        self.update(|state| state.asks_for_keys = false);
+        self.store_offer(offer).await?;
+        self.peer_changed.notify_one();
+        Ok(())
+    }
+
+    async fn accept_offer(&self, offer: Root) -> Result<(), UiError> {
+        let mut result = Err(UiError::value_refused(text!("splits.unknownOffer")));
+        let peers = self.state().offered_by(offer);
+        for (peer, splits) in peers {
+            result = self.accept_from(peer, &splits).await;
+            if result.is_ok() {
+                self.update(|state| state.declined.retain(|_, declined| *declined != offer));
+                break;
+            }
+        }
+        result
+    }
+
+    async fn accept_from(
+        &self,
+        peer: OperatorIndex,
+        offer: &[OfferedSplit],
+    ) -> Result<(), UiError> {
+        let mut parcels = Vec::new();
+        for offered in offer {
+            if self.state().splits.contains_key(&offered.split) {
+                continue;
+            }
+
+            let response = self.ask(peer, &SplitRequest::Parcel(offered.split)).await;
+            let parcel = response.and_then(|bytes| serde_json::from_slice::<Parcel>(&bytes).ok());
+            let parcel = parcel.ok_or_else(|| no_answer(peer))?;
+
+            // This includes the hash that the user has confirmed.
+            let description = parse(&parcel.description)?;
+            if OfferedSplit::from(&description) != *offered {
+                return Err(UiError::value_refused(text!("splits.notAsOffered")));
+            }
+            parcels.push((description, parcel));
+        }
+
+        let _shares = self.shares_lock.lock().await;
+        self.accept(parcels).await
+    }
+
+    /// Checks all new splits, and only then hands them to the signer.
+    async fn accept(&self, mut parcels: Vec<(Description, Parcel)>) -> Result<(), UiError> {
+        parcels.retain(|(description, _)| !self.state().splits.contains_key(&description.sha256()));
+        if parcels.is_empty() {
+            return Ok(());
+        }
+
+        let chain = self.chain().await?;
+        let view = self.node_view();
+        let mut needed: u64 =
+            self.state().splits.values().map(|stored| stored.transfer.missing_bytes()).sum();
+        for (description, _) in &parcels {
+            let context = description.context();
+            let registered =
+                view.node.stake.keys.of(context.validator).and_then(|it| it.registered);
+            self.node.members.check(description, chain, registered).map_err(|reason| {
+                let index = context.validator_index;
+                UiError::value_refused(text!("splits.mismatch", index, reason))
+            })?;
+            needed += table_bytes(description) + VRF_CACHE_BYTES;
+        }
+        let room = self.on_tables(move |tables| tables.check_room(needed)).await;
+        room.map_err(|error| UiError::value_refused(error.to_string()))?;
+
+        let key = self.in_folder(|folder| folder.share_key()).await?;
+        let key = key.ok_or_else(|| UiError::value_refused(text!("splits.noShareKey")))?;
+        for (parsed, Parcel { description, share }) in parcels {
+            let encrypted_share = HexBytes(hex::decode(share).map_err(|_| damaged())?);
+            let request = AcceptSplit { key: key.clone(), description, encrypted_share };
+            let stored = self.ask_signer(request).await?.map_err(signer_refused)?;
+            self.in_folder(move |folder| folder.store(&stored)).await?;
+
+            let split = parsed.sha256();
+            tracing::info!(%split, validator = %parsed.context().validator_index, "accepted a split");
+            self.update(|state| state.splits.insert(split, Stored::new(parsed, clock::now())));
+            self.has_table_work.notify_one();
+        }
+
+        // A recording of the encrypted shares is worthless from now on.
+        self.destroy_share_key().await
+    }
+
+    /// Destroys this node's share of a split, and deletes its table. Its leaves stay used.
+    pub(crate) async fn destroy(&self, split: Root) -> Result<(), UiError> {
+        let _shares = self.shares_lock.lock().await;
+        if self.state().offer.summary().iter().any(|offered| offered.split == split) {
+            self.store_offer(OwnOffer::default()).await?;
+        }
+
+        self.in_folder(move |folder| folder.destroy(split)).await?;
+        self.update(|state| state.splits.remove(&split));
+        self.delete_other_tables().await;
+
+        match self.ask_signer(ForgetSplit(split)).await? {
+            Ok(()) | Err(SplitRefusal::UnknownSplit) => Ok(()),
+            Err(refusal) => Err(signer_refused(refusal)),
+        }
+    }
+}
+
+fn parse(description: &str) -> Result<Description, UiError> {
+    Description::parse(description.as_bytes()).map_err(|_| damaged())
+}
+
+fn damaged() -> UiError {
+    UiError::value_refused(text!("splits.damaged"))
+}
+
+fn signer_refused(reason: SplitRefusal) -> UiError {
+    UiError::value_refused(text!("splits.signerRefused", reason))
+}
+
+pub(super) fn no_answer(peer: OperatorIndex) -> UiError {
+    UiError::value_refused(text!("splits.noAnswer", operator = peer.share()))
+}
