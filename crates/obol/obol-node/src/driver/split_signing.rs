@@ -72,7 +72,9 @@ impl Driver {
             return refuse(NoSignature::held_back(reason));
         }
 
-        check_queued(self.signing_thread.request_split_step(split, izar, request))?;
+        let name = split.description.sha256();
+        let vrf_cache = split.table.and_then(|table| table.vrf_cache.clone());
+        check_queued(self.signing_thread.request_split_step(name, vrf_cache, izar, request))?;
         Ok(None)
     }
 

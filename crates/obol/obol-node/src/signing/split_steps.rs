@@ -1,5 +1,7 @@
 //! Turns the workflow's work for a split into requests to the signer.
 
+use std::path::PathBuf;
+
 use hearth_duties::NoSignature;
 use hearth_home::clock;
 use hearth_obol_duties::{Input, SigningRound, SplitOutcome, SplitReply, SplitRequest, SplitStep};
@@ -13,7 +15,6 @@ use tokio::sync::mpsc::error::TrySendError;
 
 use super::{SignerJob, SigningThread};
 use crate::peer_history::encode_proof;
-use crate::splits::active::ActiveSplit;
 
 impl SigningThread {
     /// Queues a step for the signer. Its outcome arrives at the event loop as [`Input::Split`].
@@ -21,15 +22,14 @@ impl SigningThread {
     /// Errors: as for [`Self::request_signatures`].
     pub(crate) fn request_split_step(
         &self,
-        split: ActiveSplit,
+        split: Root,
+        vrf_cache: Option<PathBuf>,
         izar: IzarFork,
         request: SplitRequest,
     ) -> Result<(), TrySendError<Duty>> {
         let SplitRequest { duty, validator, .. } = request;
         let work = SignerJob::from_fn(move |connection| {
-            let name = split.description.sha256();
-            let cache_path = split.table.as_ref().and_then(|table| table.vrf_cache.as_ref());
-            let vrf_cache = match (&request.step, cache_path) {
+            let vrf_cache = match (&request.step, &vrf_cache) {
                 (SplitStep::Reveal, Some(path)) => hearth_files::read(path, MAX_CACHE_BYTES as u64)
                     .map(|cache| Some(cache.to_vec())),
                 _ => Ok(None),
@@ -37,7 +37,7 @@ impl SigningThread {
             let outcome = match vrf_cache {
                 Ok(cache) => ask_split_signer(
                     &mut connection.signer,
-                    name,
+                    split,
                     izar,
                     request,
                     cache,
