@@ -7,15 +7,14 @@
 
 mod dishonest;
 mod member;
-mod oracle;
 
 use std::collections::BTreeMap;
 
 use hearth_signer::splits::SplitRefusal;
 use hearth_signer_process::{DutyMessages, Message, Permit};
 use hearth_slashing::leaves::{LeafRefusal, SplitTask};
-use hearth_testkit::seeds;
-use hearth_types::IzarDuty;
+use hearth_testkit::{LeafOracle, seeds};
+use hearth_types::{Epoch, IzarDuty};
 use hearth_xmss::split::{Parts, SplitError, SplitSigner};
 use hearth_xmss::testing::{context, read_leaf};
 use hearth_xmss::{LeafRange, UsedLeaves};
@@ -24,7 +23,6 @@ use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use self::member::Member;
-use self::oracle::Oracle;
 use crate::duties::{Duty, EPOCH_SLOTS, IZAR, Kind, SPEC};
 use crate::operator::Operator;
 use crate::owner::{Dealt, Owner, lifetime};
@@ -78,7 +76,7 @@ struct World {
     in_use: UsedLeaves,
     /// Until this slot, an attack may have filled the signing histories.
     disturbed_until: u64,
-    oracle: Oracle,
+    oracle: LeafOracle,
     signed: u32,
 }
 
@@ -101,7 +99,7 @@ impl World {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut operators = Operator::four();
         let dishonest = operators.remove(rng.random_range(0..4));
-        let mut oracle = Oracle::default();
+        let mut oracle = LeafOracle::new(2);
         // An earlier client has counted upward, and exported nothing.
         for leaf in 0..1 << (LOG_LIFETIME - 1) {
             oracle.opened(leaf, (None, [0; 20], [0; 40]), dishonest.seat.operator, None, false);
@@ -266,7 +264,7 @@ impl World {
         let running = self.members.iter_mut().filter(|member| member.operator.is_running());
         let permits = running.map(|member| member.operator.ask(request.clone()).remove(0));
         if permits.flatten().count() >= 2 {
-            self.oracle.signed(duty);
+            self.oracle.signed(duty.object());
         }
     }
 
@@ -382,7 +380,8 @@ impl World {
             willing.push(position);
             oracle.sent(member.operator.seat.operator, split.dealt.name, leaf, message);
             if let Some(duty) = duty {
-                Oracle::check_time(duty, now / EPOCH_SLOTS);
+                let epoch = Epoch::new(now / EPOCH_SLOTS);
+                LeafOracle::check_time(&SPEC, IZAR.epoch, &duty.object(), epoch);
                 member.check_floor(split, duty);
             }
         }
@@ -413,7 +412,8 @@ impl World {
                 continue;
             };
             let digits = (Some(split.dealt.name), round.randomizer, message);
-            oracle.opened(leaf, digits, operator, duty, matches!(conduct, Conduct::Forged { .. }));
+            let is_forged = matches!(conduct, Conduct::Forged { .. });
+            oracle.opened(leaf, digits, operator, duty.map(Duty::object), is_forged);
             randomizer = round.randomizer;
             second.insert(operator, round.parts);
         }
