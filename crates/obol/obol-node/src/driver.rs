@@ -77,6 +77,7 @@ use crate::facts;
 use crate::infosync::InfosyncHandle;
 use crate::peer_protocols::{Effect, NodeContext, PeerProtocol, PeerProtocols, ProtocolEvent};
 use crate::signing::SigningThread;
+use crate::splits::DutyLoad;
 use crate::splits::active::ActiveSplits;
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
@@ -241,6 +242,12 @@ impl Driver {
             }
 
             let duty = self.workflow.next_duty(now);
+            self.peer_protocols.trials.set_load(DutyLoad {
+                is_busy: self.workflow.is_busy(now),
+                next_due: duty.map(|(_, due)| due),
+                is_silent: self.is_silent_for_drill() || self.may_have_duplicate(),
+            });
+
             let block = self.workflow.next_block(now);
             if (duty, block) != shown_upcoming {
                 shown_upcoming = (duty, block);

@@ -25,6 +25,7 @@ mod splits;
 mod switch;
 #[cfg(test)]
 mod test_node;
+mod trials;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -241,6 +242,8 @@ pub(crate) struct PeerProtocols {
     pub(crate) roots: block_roots::BlockRoots,
     /// The delivery of splits.
     pub(crate) splits: splits::SplitRequests,
+    /// Their trial signatures and takeovers.
+    pub(crate) trials: trials::Trials,
     /// The operators' signed notes.
     notes: NoteBook,
     /// Proofs that each operator holds its key shares.
@@ -286,6 +289,7 @@ impl PeerProtocols {
             requests: change_requests::RequestBook::default(),
             roots: block_roots::BlockRoots::default(),
             splits: splits::SplitRequests::default(),
+            trials: trials::Trials::default(),
         };
 
         status.show(protocols.peer_info.view_part());
@@ -304,7 +308,7 @@ impl PeerProtocols {
         self.notes.subscribe_to_deposits()
     }
 
-    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 9] {
+    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 10] {
         let Self {
             peer_info,
             fee_recipient,
@@ -315,6 +319,7 @@ impl PeerProtocols {
             requests,
             roots,
             splits,
+            trials,
         } = self;
         [
             peer_info,
@@ -326,11 +331,12 @@ impl PeerProtocols {
             requests,
             roots,
             splits,
+            trials,
         ]
     }
 
     /// Describes the protocols, for registering them with the network.
-    pub(crate) fn protocols(&mut self) -> [Protocol; 9] {
+    pub(crate) fn protocols(&mut self) -> [Protocol; 10] {
         self.all().map(|exchange| {
             let (id, max_frame_bytes) = exchange.protocol();
             Protocol { id, max_frame_bytes, pattern: Pattern::RequestResponse }

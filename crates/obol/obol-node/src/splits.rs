@@ -16,6 +16,16 @@
 //! held       what it hands to the rest of the node
 //! ```
 //!
+//! [`SplitUpkeep`] takes it from there:
+//!
+//! ```text
+//! trial         one trial signature, and what it shows
+//! trial_timing  when trials are made
+//! takeover      the vote on when a renewal begins to sign
+//! turns         which split signs in which epoch
+//! active        that result, for the event loop
+//! ```
+//!
 //! Invariant: no share reaches the signer, and no table the disk, before the user has confirmed its
 //! description and that has passed the checks.
 
@@ -32,9 +42,16 @@ mod plan;
 mod show;
 mod state;
 mod tables;
+mod takeover;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod trial;
+mod trial_timing;
+mod turns;
+mod upkeep;
 
 pub(crate) use self::checks::Members;
-pub(crate) use self::delivery::{Delivery, DeliveryContext, SplitsHandle};
+pub(crate) use self::delivery::{AskPeer, Delivery, DeliveryContext, SplitsHandle};
+pub(crate) use self::trial_timing::DutyLoad;
+pub(crate) use self::upkeep::{SplitUpkeep, TrialEvent, TrialLink};

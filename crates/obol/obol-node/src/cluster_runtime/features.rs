@@ -37,7 +37,7 @@ use crate::registration_watch::RegistrationWatch;
 use crate::shared_notes::SharedNotes;
 use crate::signing::SignerJob;
 use crate::signing_history::SigningHistoryHandle;
-use crate::splits::{Delivery, DeliveryContext, Members, SplitsHandle};
+use crate::splits::{AskPeer, Delivery, DeliveryContext, Members, SplitsHandle};
 use crate::ssv_watch::SsvWatch;
 use crate::stake_notes::StakeNotes;
 use crate::task_result::TaskResult;
@@ -242,7 +242,6 @@ impl Features<'_> {
 
     fn start_splits(&mut self) -> SplitsHandle {
         let ClusterMember { cluster, operators, lock_hash, fork_version, facts, .. } = self.member;
-        let host = self.host.clone();
         let splits = Delivery::open(DeliveryContext {
             folder: self.folder.path().to_owned(),
             members: Members {
@@ -259,10 +258,7 @@ impl Features<'_> {
             view: self.services.view.clone(),
             events: self.services.events.clone(),
             signer: self.signing.clone().into(),
-            ask_peer: Box::new(move |peer, request| {
-                let host = host.clone();
-                Box::pin(async move { host.request(peer, SPLITS_PROTOCOL, request).await.ok() })
-            }),
+            ask_peer: request_with(self.host, SPLITS_PROTOCOL),
             free_space: |path| fs4::available_space(path),
         });
 
@@ -345,6 +341,15 @@ impl Features<'_> {
         });
         api
     }
+}
+
+/// Returns a function that sends requests of one protocol.
+pub(super) fn request_with(host: &Host, protocol: &'static str) -> AskPeer {
+    let host = host.clone();
+    Box::new(move |peer, request| {
+        let host = host.clone();
+        Box::pin(async move { host.request(peer, protocol, request).await.ok() })
+    })
 }
 
 /// Returns the URL of the execution client from which the cluster can read SSV's registrations.

@@ -23,6 +23,7 @@ use hearth_obol::wire::parts::{PARTS_FRAME_BYTES, PARTS_PROTOCOL};
 use hearth_obol::wire::payload_exchange::{PAYLOAD_FRAME_BYTES, PAYLOAD_PROTOCOL};
 use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL};
 use hearth_obol::wire::signing_history::{LEDGER_PROTOCOL, signing_history_frame_bytes};
+use hearth_obol::wire::trial::TRIAL_PROTOCOL;
 use hearth_obol::wire::{
     CONSENSUS_FRAME_BYTES, CONSENSUS_PROTOCOL, ConsensusCodec, DutyGater, NEW_PARTIALS_PROTOCOL,
     ObolProtocol, PARTIALS_PROTOCOL, partials_frame_bytes,
@@ -38,7 +39,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::OpenCluster;
-use super::features::{Features, RunningHandles, ssv_source};
+use super::features::{Features, RunningHandles, request_with, ssv_source};
 use crate::contacts::Contacts;
 use crate::driver::{
     Consensus, ContentsRequests, Driver, GateDriver, LocalOperator, MessageStore, Network,
@@ -51,6 +52,7 @@ use crate::obol_error::ObolError;
 use crate::peer_protocols::{AccountSource, Members, PeerProtocols, PeerProtocolsHandle};
 use crate::signing::SigningThreadContext;
 use crate::signing_gate::{SigningGateScheduler, epoch_at};
+use crate::splits::SplitUpkeep;
 use crate::ssv_watch::recall_registered;
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
@@ -167,6 +169,12 @@ impl OpenCluster {
         let handles = features.start(exits_to_exchange);
         peer_protocols.splits.set_delivery(Arc::clone(&handles.splits));
 
+        let ask_peer = request_with(&host, TRIAL_PROTOCOL);
+        let (upkeep, trial_link) = SplitUpkeep::new(Arc::clone(&handles.splits), ask_peer);
+        let splits = upkeep.active();
+        peer_protocols.trials.0 = Some(trial_link);
+        tasks.start("the upkeep of splits", upkeep, |upkeep| Box::pin(upkeep.run()));
+
         let ClusterMember {
             identity,
             mut cluster,
@@ -225,7 +233,6 @@ impl OpenCluster {
             attests_early: early_votes,
         };
 
-        let (_splits_sender, splits) = tokio::sync::watch::channel(Default::default());
         let driver = Driver {
             workflow: Workflow::new(
                 cluster.clone(),

@@ -19,6 +19,8 @@ pub(crate) struct CurrentDrill {
     /// The first operator that has disconnected since the drill began.
     first_offline_operator: Option<OperatorIndex>,
     is_requested_to_end: bool,
+    /// Otherwise, only its first beacon node is unplugged.
+    is_silent: bool,
     /// Reports to the task that ordered the drill.
     progress: watch::Sender<DrillProgress>,
 }
@@ -35,19 +37,21 @@ impl Driver {
     pub(super) fn handle_drill(&mut self, order: DrillOrder) -> Option<Input> {
         match order {
             DrillOrder::Begin { unplugs, progress } => {
+                // Unplugging the only beacon node would stop all duties, so the node goes silent
+                // instead.
+                let is_silent = !unplugs || self.beacon.status().borrow().len() <= 1;
+
                 // The duties of the current slot aren't part of the drill.
                 let first_slot = self.spec.slot_at(clock::now()).unwrap_or_default().next();
                 self.drill = Some(CurrentDrill {
                     drill: Drill::new(self.local.me(), self.spec.slot_start(first_slot)),
                     first_offline_operator: None,
                     is_requested_to_end: false,
+                    is_silent,
                     progress,
                 });
 
-                // Unplugging the only beacon node would stop all duties, so the node goes silent
-                // instead.
-                let has_other_beacon_node = self.beacon.status().borrow().len() > 1;
-                if unplugs && has_other_beacon_node {
+                if !is_silent {
                     self.beacon.unplug_first(true);
                     return None;
                 }
@@ -68,6 +72,10 @@ impl Driver {
         }
     }
 
+    pub(super) fn is_silent_for_drill(&self) -> bool {
+        self.drill.as_ref().is_some_and(|current| current.is_silent)
+    }
+
     /// Counts the result of a duty for the drill.
     pub(super) fn record_for_drill(&mut self, report: &DutyEvent) {
         if let (Some(current), DutyEvent::Finished { duty, .. }) = (&mut self.drill, report) {
@@ -86,8 +94,13 @@ impl Driver {
     /// Ends the drill if that was requested, or if one of its rules applies. Returns the input that
     /// makes the workflow take part again from the next duty on, or `None` if no drill has ended.
     pub(super) fn end_drill_if_due(&mut self, now: UnixMillis) -> Option<Input> {
-        let CurrentDrill { drill, first_offline_operator: offline, is_requested_to_end, progress } =
-            self.drill.as_ref()?;
+        let CurrentDrill {
+            drill,
+            first_offline_operator: offline,
+            is_requested_to_end,
+            progress,
+            ..
+        } = self.drill.as_ref()?;
         let has_upcoming_block = self.workflow.next_block(now).is_some();
         let end = if *is_requested_to_end {
             DrillEnd::Requested

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_beacon::{BeaconNodes, is_finalizing};
-use hearth_cluster::{OldGeneration, Replacement};
+use hearth_cluster::{OldGeneration, Replacement, is_too_late_to_change};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_home::folder::LOCK;
 use hearth_home::{Installation, clock};
@@ -427,11 +427,17 @@ impl SwitchBook {
         let results = node.results.clone();
         let has_passed_trial = has_passed_update_trial(self.update_trial.as_ref());
         node.tasks.spawn(async move {
-            let found =
-                tokio::task::spawn_blocking(move || SwitchesOnDisk::read(&folder, lock)).await;
-            let Ok(found) = found else { return };
+            let izar = spec.izar().map(|izar| spec.slot_start(spec.first_slot(izar.epoch)));
+            let read = tokio::task::spawn_blocking(move || {
+                let found = SwitchesOnDisk::read(&folder, lock);
+                let is_too_late =
+                    !found.changes.is_empty() && is_too_late_to_change(&folder, izar, clock::now());
+                (found, is_too_late)
+            });
+            let Ok((found, is_too_late)) = read.await else { return };
             // The beacon nodes are only asked if there is a change to agree to.
             let is_good_time = has_passed_trial
+                && !is_too_late
                 && found.changes.iter().any(|change| !change.is_set_aside)
                 && is_chain_finalizing(beacon, &spec).await;
             let found = SwitchEvent::Found(Box::new(found), is_good_time);

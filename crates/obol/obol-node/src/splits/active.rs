@@ -5,6 +5,7 @@ use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use hearth_duties::{IzarKey, IzarKeys};
 use hearth_types::{Epoch, ValidatorPubkey};
@@ -16,12 +17,19 @@ pub(crate) struct OpenTable {
     pub(crate) path: PathBuf,
     /// A small test key has none.
     pub(crate) vrf_cache: Option<PathBuf>,
+    /// Set when a read has failed, so that the table is checked again.
+    pub(crate) is_suspect: AtomicBool,
 }
 
 impl OpenTable {
     /// Reads what one signature needs. This waits for the disk.
     pub(crate) fn read_leaf(&self, signable: Signable) -> io::Result<TableLeaf> {
         let range = self.combiner.rows_for(signable).map_err(io::Error::other)?;
+        self.read_rows(signable, range)
+            .inspect_err(|_| self.is_suspect.store(true, Ordering::Relaxed))
+    }
+
+    fn read_rows(&self, signable: Signable, range: Range<u64>) -> io::Result<TableLeaf> {
         let mut file = File::open(&self.path)?;
         file.seek(SeekFrom::Start(range.start))?;
 
@@ -36,6 +44,7 @@ impl OpenTable {
 pub(crate) struct ActiveSplit {
     pub(crate) description: Arc<Description>,
     /// The part of its lifetime in which it signs. No other split of the validator has these epochs.
+    /// They're empty for a split that doesn't sign.
     pub(crate) epochs: Range<Epoch>,
     /// `None` while the table is being fetched or checked.
     pub(crate) table: Option<Arc<OpenTable>>,

@@ -1,5 +1,7 @@
 //! Four nodes with real signers and files, whose steps the tests take one by one.
 
+mod renewal;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
