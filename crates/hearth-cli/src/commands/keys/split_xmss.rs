@@ -141,7 +141,9 @@ impl Session<'_> {
             say(format!("Finished the interrupted upload.\n{}", text::STORE_OFFLINE));
         } else if !arguments.keystores.is_empty() {
             self.split(arguments).await?;
-        } else if self.texts.state(&self.splits().await?, now_ms()).is_empty() {
+        } else if let splits = self.splits().await?
+            && self.texts.state(&splits, now_ms()).is_empty()
+        {
             say(text::NO_SPLITS);
             if !invocation::wants_json() {
                 say(text::cost(&self.handover.plan(self.node).await?));
@@ -190,7 +192,7 @@ impl Session<'_> {
     async fn start(&mut self) -> anyhow::Result<Vec<String>> {
         self.handover.change(self.node, SplitAction::Start).await?;
         let Some(code) = self.wait_for(|splits| splits.keys?.code).await? else {
-            let missing = self.splits().await?.keys.unwrap_or_default().missing;
+            let missing = self.splits().await?.keys.map(|keys| keys.missing).unwrap_or_default();
             bail!(
                 "there's no encryption key from {}. Every operator must be online with this version of \
                  Hearth. Then run the command again.",
