@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use crate::named_files::NamedFiles;
 use crate::node_connection::{Endpoint, LocalNode};
 use crate::opener::show_file;
+use crate::registration::choose_practice_registration;
 use crate::report::{CollectedReport, read_stopped_node_log};
 use crate::split_key::{KeySplitter, Place};
 use crate::wallet::{SaveTextRequest, WalletHandle, parse};
@@ -108,6 +109,10 @@ impl Practice {
                     work: Some(files.join("dealt-splits")),
                 };
                 self.splitter.handle(place, request, async { Ok(json!(files)) }).await?
+            }
+            "app_choose_registration" => {
+                let izar = self.process.state().and_then(|state| state.izar);
+                choose_practice_registration(&self.wallet, izar, request)?
             }
             "app_save_text" => {
                 let SaveTextRequest { name, text } = parse(request)?;

@@ -3,9 +3,11 @@
 //! Both are read on this computer, even if the node runs on a server. The UI can't name a path, and
 //! only gets a summary.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::rehearsal::{PracticeIzar, PracticeIzarStage};
+use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use hearth_wallet::RegistrationFileError;
 use serde::Deserialize;
@@ -48,7 +50,29 @@ pub(crate) async fn choose_registration(
         }
     };
 
-    match wallet.reviewer.open_registration(&file, validator, keystore.as_deref()) {
+    check_registration(wallet, &file, validator, keystore.as_deref())
+}
+
+/// Checks the file that a practice run has created, in place of a dialog.
+pub(crate) fn choose_practice_registration(
+    wallet: &WalletHandle,
+    izar: Option<PracticeIzar>,
+    request: Value,
+) -> Result<Value, UiError> {
+    let ChooseRegistrationRequest { validator, .. } = parse(request)?;
+    let Some(PracticeIzarStage::Register { file, .. }) = izar.map(|izar| izar.stage) else {
+        return Err(UiError::value_refused(text!("rehearsal.noRegistration")));
+    };
+    check_registration(wallet, Path::new(&file), validator, None)
+}
+
+fn check_registration(
+    wallet: &WalletHandle,
+    file: &Path,
+    validator: ValidatorPubkey,
+    keystore: Option<&Path>,
+) -> Result<Value, UiError> {
+    match wallet.reviewer.open_registration(file, validator, keystore) {
         Ok(summary) => Ok(json!({ "kind": "checked", "summary": summary })),
         Err(RegistrationFileError::NoKeystore) => Ok(json!({ "kind": "needs_keystore" })),
         Err(error) => Err(error.into()),

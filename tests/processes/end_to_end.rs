@@ -102,14 +102,18 @@ fn cluster_of_a_key_ceremony_attests_and_infosync_includes_every_operator() {
     }
 }
 
+/// An operator is killed after the fork, and comes back. Only the start and the two slots around
+/// the fork have an excuse, because a threshold stays online.
 #[test]
-fn killing_one_operator_causes_no_missed_duty() {
-    let verdict = passed(&mut demo(LONG_SLOT_MS, &["--slots", "12", "--kill", "3@3-8"]));
-    let missed = verdict["missed"].as_array().expect("a list");
-    assert!(
-        missed.iter().all(|missed| missed["slot"] == "0"),
-        "{LATE} only the start may be missed: {verdict:#}"
-    );
+fn cluster_crosses_izar_with_all_duties_and_one_killed_operator_causes_no_miss() {
+    let arguments = ["--fork", "izar", "--all-duties", "--slots", "7", "--kill", "3@2-4"];
+    let verdict = passed(&mut demo(LONG_SLOT_MS, &arguments));
+    for duty in
+        ["attestation", "block", "payload envelope", "payload attestation", "proposer preference"]
+    {
+        let done = verdict["izar"]["served"][duty]["done"].as_u64();
+        assert!(done >= Some(5), "{LATE} {duty}: {verdict:#}");
+    }
 }
 
 #[test]

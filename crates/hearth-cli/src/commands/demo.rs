@@ -77,6 +77,10 @@ pub(crate) struct Arguments {
     #[arg(long, conflicts_with_all = ["dkg", "tell", "flood", "ask"])]
     ssv: bool,
     /// The fork that's active from genesis. Default: gloas, or fulu with --program
+    ///
+    /// With izar, which follows drafts, the chain starts on Heze and forks once there has been time
+    /// to split the validators' new keys. --slots, --kill and --stolen then count from the fork.
+    /// Without --slots, the live view ends 200 slots after it.
     #[arg(long, value_enum)]
     fork: Option<Fork>,
     /// Slot duration in milliseconds. Mainnet uses 12000.
@@ -109,7 +113,8 @@ pub(crate) struct Arguments {
     /// payload attestations.
     #[arg(long)]
     all_duties: bool,
-    /// Propose a block of mainnet's size in every slot: 35 kB, with a 2 MB payload and 21 blobs.
+    /// Propose a block of mainnet's size in every slot: 35 kB, or 1.3 MB after Izar, with a 2 MB
+    /// payload and 21 blobs.
     #[arg(long)]
     full_blocks: bool,
     /// Let another program control the run: print the operators' directory, and run until standard
@@ -134,6 +139,7 @@ enum Fork {
     Fulu,
     Gloas,
     Heze,
+    Izar,
 }
 
 impl Arguments {
@@ -141,6 +147,7 @@ impl Arguments {
         match self.fork {
             Some(Fork::Fulu) => ForkName::Fulu,
             Some(Fork::Heze) => ForkName::Heze,
+            Some(Fork::Izar) => ForkName::Izar,
             // An earlier release may not support Gloas.
             None if !self.program.is_empty() => ForkName::Fulu,
             Some(Fork::Gloas) | None => ForkName::Gloas,
@@ -304,6 +311,15 @@ fn print_verdict(verdict: &DemoVerdict) {
     for (what, DutyCounts { due, done }) in &verdict.served {
         output::line(format!("{done} of {} were completed.", output::counted(*due, what)));
     }
+    if let Some(izar) = &verdict.izar {
+        output::line(format!("After Izar, which began in slot {}:", izar.first_slot));
+        for (what, DutyCounts { due, done }) in &izar.served {
+            output::line(format!("  {done} of {}", output::counted(*due, what)));
+        }
+        if let Some(problem) = &izar.problem {
+            output::line(format!("  The splits never became ready. {problem}"));
+        }
+    }
     for missed in &verdict.missed {
         let excuse = if missed.excused { " (unavoidable)" } else { "" };
         output::line(format!("  slot {}: missed, because {}{excuse}", missed.slot, missed.why));
@@ -342,6 +358,7 @@ mod tests {
         for (line, expected) in [
             ("demo", ForkName::Gloas),
             ("demo --fork heze", ForkName::Heze),
+            ("demo --fork izar", ForkName::Izar),
             ("demo --fork fulu", ForkName::Fulu),
             ("demo --program 1=old", ForkName::Fulu),
             ("demo --program 1=old --fork gloas", ForkName::Gloas),

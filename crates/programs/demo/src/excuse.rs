@@ -21,6 +21,10 @@ pub(crate) enum Excuse {
     CommitteeWait,
     /// It's the first slot in which they may sign, so they couldn't prepare for it.
     FirstSlot,
+    /// It's the last slot before Izar, whose attestations no block can include.
+    BeforeIzar,
+    /// It's Izar's first slot, whose duties were only drawn as it began.
+    AtIzar,
     /// Requested outages left too few operators.
     Outages { available: usize, threshold: usize },
 }
@@ -32,6 +36,8 @@ impl fmt::Display for Excuse {
                 write!(f, "new SSV operators wait {COMMITTEE_WAIT_EPOCHS} epochs before they sign")
             }
             Self::FirstSlot => f.write_str("the operators couldn't prepare for their first slot"),
+            Self::BeforeIzar => f.write_str("Izar's blocks can't include BLS attestations"),
+            Self::AtIzar => f.write_str("nobody knows the duties of Izar's first slot in advance"),
             Self::Outages { available, threshold } => write!(
                 f,
                 "{available} operators were online, but {threshold} are needed. The others were \
@@ -65,19 +71,33 @@ pub(crate) struct Excuses {
     first_slot: Slot,
     /// The most slots that a restart may take. A slower node has no excuse for the rest.
     restart_slots: u64,
+    /// The first slot of Izar.
+    izar: Option<Slot>,
     outages: Vec<Outage>,
 }
 
 impl Excuses {
     /// Creates the excuses of an Obol cluster, whose nodes may take `restart_slots` to restart.
     pub(crate) const fn new(operators: usize, threshold: usize, restart_slots: u64) -> Self {
-        Self { operators, threshold, first_slot: Slot::new(0), restart_slots, outages: Vec::new() }
+        Self {
+            operators,
+            threshold,
+            first_slot: Slot::new(0),
+            restart_slots,
+            izar: None,
+            outages: Vec::new(),
+        }
     }
 
     /// Adds the wait of an SSV committee. A restart may repeat it, from the end of that epoch.
     pub(crate) const fn with_committee_wait(mut self, slots_per_epoch: u64) -> Self {
         self.first_slot = Slot::new(COMMITTEE_WAIT_EPOCHS * slots_per_epoch);
         self.restart_slots += (COMMITTEE_WAIT_EPOCHS + 1) * slots_per_epoch;
+        self
+    }
+
+    pub(crate) const fn with_izar(mut self, first_slot: Slot) -> Self {
+        self.izar = Some(first_slot);
         self
     }
 
@@ -112,6 +132,12 @@ impl Excuses {
         }
         if slot == self.first_slot {
             return Some(Excuse::FirstSlot);
+        }
+        if self.izar == Some(slot.next()) {
+            return Some(Excuse::BeforeIzar);
+        }
+        if self.izar == Some(slot) {
+            return Some(Excuse::AtIzar);
         }
 
         let outages = self.outages.iter().filter(|outage| outage.covers(slot));

@@ -7,6 +7,8 @@
 //! ```text
 //! origin      creates the keys of an Obol cluster
 //! committee   registers an SSV committee instead
+//! crossing    hands the new keys to the cluster before Izar
+//! new_keys    creates those keys, also for a practice run
 //! operator    one operator's process and its events
 //! plan        when operators are stopped and restarted
 //! junk        an attacker who has an operator's key
@@ -18,8 +20,10 @@
 //! ```
 
 pub mod committee;
+mod crossing;
 mod excuse;
 mod junk;
+mod new_keys;
 mod operator;
 mod origin;
 mod plan;
@@ -32,6 +36,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crossing::{Crossing, IzarKeys};
+pub use crossing::{HandoverProgress, HandoverStage};
 use excuse::Excuses;
 use hearth_cluster::CreateError;
 use hearth_obol_node::{describe_clients, tell_everything};
@@ -51,11 +57,12 @@ use rand_chacha::ChaCha20Rng;
 use thiserror::Error;
 use tokio::sync::mpsc;
 use verdict::Processes;
-pub use verdict::{Crash, DemoVerdict, Missed, Times};
-pub use view::{OperatorView, SlotView, State, View};
+pub use verdict::{Crash, DemoVerdict, IzarVerdict, Missed, Times};
+pub use view::{IzarView, OperatorView, SlotView, State, View};
 
 /// Fork version of the demo's chain. No real network uses it.
 pub const FORK_VERSION: [u8; 4] = [0x00, 0xde, 0x30, 0x01];
+const GENESIS_VALIDATORS_ROOT: Root = Root::new([0xde; 32]);
 /// Gas limit in the chain's schedule from Gloas on, as on Hoodi.
 const GAS_LIMIT: u64 = 200_000_000;
 /// The least time between opening the keys and genesis, in which the nodes connect to each other.
@@ -90,7 +97,8 @@ pub struct Options {
     pub ceremony: bool,
     /// Whether the operators form an SSV committee.
     pub ssv: bool,
-    /// Fork that the chain runs from genesis.
+    /// Fork that the chain runs from genesis. Izar instead follows Heze as early as it can, and the
+    /// slots in the other options then count from that fork.
     pub fork: ForkName,
     /// Length of a slot in milliseconds.
     pub slot_ms: u64,
@@ -155,6 +163,8 @@ pub enum Change {
     /// This slot has ended, and the view has been updated from the chain. A late attestation can
     /// still change the slot's result.
     Settled(Slot),
+    /// The handover of the keys for Izar has reached another stage.
+    Handover,
     /// All requested slots are over.
     Over,
 }
@@ -189,6 +199,8 @@ pub struct Demo {
     began: UnixMillis,
     /// The latest slot whose start [`Self::settle`] has handled.
     settled: Option<Slot>,
+    /// Only if the chain crosses Izar.
+    crossing: Option<Crossing>,
     /// The attacker, if there is one. It runs until it's dropped.
     _junk: Option<Junk>,
     /// The first slot in which all operators were ready, and each operator's CPU time at that point
@@ -213,6 +225,11 @@ impl Demo {
             ));
         }
 
+        let crosses_izar = options.fork == ForkName::Izar;
+        if crosses_izar {
+            crossing::check_options(&options)?;
+        }
+
         let (group_keys, logs) = if options.ssv {
             progress("Registering operators and validators in a simulated SSV Network");
             let folder = options.folder.clone();
@@ -224,6 +241,13 @@ impl Demo {
             .await??
         } else {
             (origin::create_operator_folders(&options, &progress).await?, Vec::new())
+        };
+
+        let izar_keys = if crosses_izar {
+            progress("Creating the validators' new keys for Izar");
+            Some(IzarKeys::create(&options, &group_keys).await?)
+        } else {
+            None
         };
 
         progress("Starting the operators and the chain");
@@ -242,26 +266,42 @@ impl Demo {
 
         let genesis = choose_genesis(now(), startup_ms);
         let spec = chain_spec(
-            options.fork,
+            options.fork.min(ForkName::Heze),
             FORK_VERSION,
             genesis,
             options.slot_ms,
             options.slots_per_epoch,
         )?;
+        let izar = crossing::fork_epoch(&options, startup_ms);
+        let first_slot = if crosses_izar { spec.first_slot(izar) } else { Slot::new(0) };
         let mut chain = Chain::new(spec, group_keys);
         chain.logs = logs;
-        let chain = SharedChain::new(configure_chain(chain, &options));
-        let servers = beacon_ports
+        let chain = SharedChain::new(configure_chain(chain, &options, first_slot));
+        let crossing = izar_keys.map(|keys| keys.start(&options, &chain, izar));
+        let servers: Vec<Server> = beacon_ports
             .into_iter()
             .zip(&clients)
             .map(|(port, clients)| Server::start_on(chain.clone(), port, clients))
             .collect();
 
+        // The block of Izar's first slot has no preferences, so it pays its beacon node's default.
+        if crosses_izar && let Some(recipient) = origin::fee_recipient(&options) {
+            for server in &servers {
+                chain.lock().set_default_fee_recipient(server.id(), recipient);
+            }
+        }
+
         let mut view = View::new(&options, genesis);
+        view.izar = crossing
+            .as_ref()
+            .map(|_| IzarView { first_slot, handover: HandoverProgress::default() });
         for operator in operators.iter().filter(|operator| operator.is_running()) {
             view.starting(operator.number, operator.instance(), operator.pid());
         }
-        let excuses = initial_excuses(&options, view.threshold, startup_ms);
+        let mut excuses = initial_excuses(&options, view.threshold, startup_ms);
+        if crosses_izar {
+            excuses = excuses.with_izar(first_slot);
+        }
 
         let junk = options
             .attacker
@@ -284,6 +324,7 @@ impl Demo {
             planned: Vec::new(),
             began,
             settled: None,
+            crossing,
             _junk: junk,
             processor_before: None,
         })
@@ -294,6 +335,9 @@ impl Demo {
         loop {
             self.notice_exits();
             self.apply_due_toggles();
+            if self.follow_handover() {
+                return Change::Handover;
+            }
             if let Some(change) = self.settle() {
                 return change;
             }
@@ -348,7 +392,8 @@ impl Demo {
     /// Result of all duties so far.
     pub fn verdict(&self) -> DemoVerdict {
         let newest = self.settled.unwrap_or_default();
-        let last = last_to_judge(self.last_slot(), newest);
+        let planned = self.options.slots.and(self.last_slot());
+        let last = last_to_judge(planned, newest);
         let largest = |kib: fn(&Operator) -> Option<u64>| {
             self.operators.iter().filter_map(kib).max().map(|kib| kib / 1_024)
         };
@@ -395,9 +440,22 @@ impl Demo {
         Some(worked.max()? as f64 / slots as f64)
     }
 
-    /// The last slot that the options ask for. `None` if the demo runs without end.
+    /// The last slot that the options or the keys allow. `None` if the demo runs without end.
     fn last_slot(&self) -> Option<Slot> {
-        self.options.slots.map(|slots| Slot::new(slots.saturating_sub(1)))
+        match &self.crossing {
+            Some(crossing) => Some(crossing.last_slot),
+            None => self.options.slots.map(|slots| Slot::new(slots.saturating_sub(1))),
+        }
+    }
+
+    /// Copies the handover's progress into the view, and returns whether its stage is new.
+    fn follow_handover(&mut self) -> bool {
+        let (Some(crossing), Some(izar)) = (&self.crossing, &mut self.view.izar) else {
+            return false;
+        };
+        let before = izar.handover.stage;
+        izar.handover.clone_from(&crossing.progress.borrow());
+        izar.handover.stage != before
     }
 
     /// Records the operators whose processes have exited without the demo killing them.
@@ -446,9 +504,13 @@ impl Demo {
     /// Schedules the stops and starts in `slot`. Requested ones happen at its start, and random
     /// ones at any moment in it.
     fn plan(&mut self, slot: Slot) {
+        // The handover needs every operator, so outages only begin with Izar.
+        let first = self.crossing.as_ref().map_or(0, |crossing| crossing.first_slot.get());
+        let Some(counted) = slot.get().checked_sub(first) else { return };
+
         let start = self.view.slot_start(slot);
         for absence in &self.options.absences {
-            if let Some((operator, should_run)) = absence.at(slot) {
+            if let Some((operator, should_run)) = absence.at(Slot::new(counted)) {
                 self.planned.push(PlannedToggle { at: start, operator, should_run });
             }
         }
@@ -483,20 +545,21 @@ impl Demo {
     }
 }
 
-/// Applies the demo's options to a new chain.
-fn configure_chain(mut chain: Chain, options: &Options) -> Chain {
+/// Applies the demo's options to a new chain. Their slots count from `first_slot`.
+fn configure_chain(mut chain: Chain, options: &Options, first_slot: Slot) -> Chain {
     if options.all_duties {
         chain = chain.with_all_duties();
     }
     if options.full_blocks {
-        chain = chain.with_blocks_every(1).with_block_sizes(BlockSizes::FULL);
+        chain = chain.with_blocks_every(1).with_block_sizes(BlockSizes::FULL_IZAR);
     }
     if options.fork >= ForkName::Gloas {
         chain = chain.with_gas_limit(GAS_LIMIT);
     }
     chain = chain.with_mainnet_amounts();
     if let Some(slot) = options.stolen_from {
-        chain = chain.with_stolen_key(ValidatorIndex::new(0), slot);
+        chain =
+            chain.with_stolen_key(ValidatorIndex::new(0), first_slot.saturating_add(slot.get()));
     }
     chain
 }
@@ -588,22 +651,20 @@ fn chain_spec(
     slots_per_epoch: u64,
 ) -> Result<ChainSpec, InvalidSpec> {
     // All forks up to `latest` start at epoch 0, so duties are signed with the version of `latest`.
-    // Each fork's version is `fork_version` with the fork's number as its first byte.
-    let [_, rest @ ..] = fork_version;
-    let version = |number: u64| {
-        let mut bytes = [u8::try_from(number).unwrap_or(u8::MAX); 4];
-        bytes.iter_mut().skip(1).zip(rest).for_each(|(to, from)| *to = from);
-        ForkVersion::new(bytes)
-    };
     let fork = |name: ForkName| ScheduledFork {
         name,
         epoch: Epoch::new(0),
-        version: version(name.number()),
+        version: version_of(name, fork_version),
     };
 
     let forks = ForkName::ALL.into_iter().filter(|name| *name <= latest).map(fork).collect();
     let schedule = ForkSchedule::new(forks, Epoch::FAR_FUTURE)?;
-    ChainSpec::new(genesis, Root::new([0xde; 32]), slot_ms, slots_per_epoch, schedule)
+    ChainSpec::new(genesis, GENESIS_VALIDATORS_ROOT, slot_ms, slots_per_epoch, schedule)
+}
+
+/// A fork's version, which is that of genesis with the fork's number as its first byte.
+const fn version_of(name: ForkName, [_, b, c, d]: [u8; 4]) -> ForkVersion {
+    ForkVersion::new([name.number() as u8, b, c, d])
 }
 
 /// Seeded random source for everything in the demo except keys.

@@ -13,7 +13,7 @@ use hearth_cluster::{
 use hearth_crypto::bls::PublicKey;
 use hearth_p2p::free_ports;
 use hearth_settings::Testnet;
-use hearth_types::ForkVersion;
+use hearth_types::{ExecutionAddress, ForkVersion};
 use tokio::process::{Child, Command};
 use tokio::task::spawn_blocking;
 
@@ -25,8 +25,7 @@ pub(crate) async fn create_operator_folders(
     options: &Options,
     progress: &impl Fn(&str),
 ) -> Result<Vec<PublicKey>, DemoError> {
-    let creation =
-        Creation::for_tests(&options.folder, options.operators, ForkVersion::new(FORK_VERSION));
+    let creation = creation(options);
     match creation.blueprint {
         Blueprint::Options { options: cluster_options, .. } if options.ceremony => {
             run_key_ceremony(options, *cluster_options, progress).await
@@ -39,6 +38,18 @@ pub(crate) async fn create_operator_folders(
             let create = move || create_cluster(&creation, keys, &mut |_done, _total| true);
             Ok(run_blocking("creating a cluster", create).await??.group_keys)
         }
+    }
+}
+
+fn creation(options: &Options) -> Creation {
+    Creation::for_tests(&options.folder, options.operators, ForkVersion::new(FORK_VERSION))
+}
+
+/// The fee recipient that the cluster is created with.
+pub(crate) fn fee_recipient(options: &Options) -> Option<ExecutionAddress> {
+    match creation(options).blueprint {
+        Blueprint::Options { options, .. } => options.fee_recipients.first()?.parse().ok(),
+        Blueprint::Definition { .. } => None,
     }
 }
 

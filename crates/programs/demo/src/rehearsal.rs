@@ -17,6 +17,7 @@
 mod checklist;
 mod computer;
 mod friend;
+mod izar;
 mod layout;
 mod member;
 mod professionals;
@@ -39,8 +40,8 @@ use hearth_api::committee::{CommitteeAction, CommitteeRequest, CommitteeSeat};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{Forming, FormingSeat, FormingStage, PlannedStake};
 use hearth_api::rehearsal::{
-    MAX_PRACTICE_OPERATORS, OWN_NODE, PracticeOperator, PracticeOperatorState, RehearsalCommand,
-    RehearsalState,
+    MAX_PRACTICE_OPERATORS, OWN_NODE, PracticeIzar, PracticeOperator, PracticeOperatorState,
+    RehearsalCommand, RehearsalState,
 };
 use hearth_sim::http::practice::{SLOT_MS, SLOTS_PER_EPOCH, WALLET};
 use hearth_sim::http::{Server, SharedChain, now};
@@ -49,6 +50,7 @@ use hearth_types::typed::checksum_address;
 use hearth_types::{
     BeaconClients, ExecutionAddress, ForkName, Network, Root, UnixMillis, client_name,
 };
+use izar::IzarRun;
 pub use layout::PracticeDirs;
 use professionals::{Directory, ID_OFFSET};
 use tokio::sync::watch;
@@ -88,6 +90,8 @@ pub struct Rehearsal {
     reserve: Vec<Operator>,
     /// SSV IDs of the operators that had a seat when the owner's node was last read.
     seated: BTreeSet<u64>,
+    /// Only once the owner has asked for Izar.
+    izar: Option<IzarRun>,
     _wallet_socket: AbortOnDropHandle<()>,
 }
 
@@ -164,6 +168,7 @@ impl Rehearsal {
             directory,
             reserve,
             seated: BTreeSet::new(),
+            izar: None,
             _wallet_socket: wallet_socket,
         };
         for _ in 0..FIRST_OPERATORS {
@@ -200,6 +205,7 @@ impl Rehearsal {
             self.seated = seated;
         }
 
+        let izar = self.follow_izar().await;
         RehearsalState {
             folder: self.own.data_folder().display().to_string(),
             files: self.world.files().display().to_string(),
@@ -211,6 +217,7 @@ impl Rehearsal {
                 .iter_mut()
                 .map(|operator| operator.show(&self.seated))
                 .collect(),
+            izar,
         }
     }
 
@@ -225,6 +232,12 @@ impl Rehearsal {
                 outcome.signature = Some(wallets::sign(&message)?)
             }
             RehearsalCommand::Invite => self.invite().await?,
+            RehearsalCommand::ScheduleIzar if self.izar.is_some() => {}
+            RehearsalCommand::ScheduleIzar => {
+                let mut node = self.own_node().await?;
+                let chain = self.world.chain.clone();
+                self.izar = Some(IzarRun::start(&mut node, chain, &self.world.files()).await?);
+            }
             RehearsalCommand::Stop { operator } => self.computer(operator)?.stop().await,
             RehearsalCommand::Start { operator } => {
                 let computer = self.computer(operator)?;
@@ -263,6 +276,12 @@ impl Rehearsal {
             operator.computer.destroy().await?;
         }
         self.own.destroy().await
+    }
+
+    async fn follow_izar(&mut self) -> Option<PracticeIzar> {
+        let izar = self.izar.as_mut()?;
+        let view = async { self.own.connect().await?.status(StatusRequest {}).await };
+        Some(izar.update(view.await.ok().as_ref()))
     }
 
     /// Finds a practice operator that hasn't been lost.

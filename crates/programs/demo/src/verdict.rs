@@ -1,13 +1,14 @@
 //! The result of a demo run: which duties were performed, and whether anything was slashable.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use hearth_sim::chain::{Chain, DutyCounts, SlashablePair};
 use hearth_types::{Slot, UnixMillis};
 use serde::Serialize;
 
 use crate::excuse::Excuses;
-use crate::{SlotView, View};
+use crate::{HandoverStage, IzarView, SlotView, View};
 
 /// A slot in which some attestations were missed, and the reason.
 #[derive(Clone, Debug, Serialize)]
@@ -30,6 +31,39 @@ pub struct Crash {
     pub operator: u8,
     /// The process's exit status, or the line in which it logged the failure.
     pub reason: String,
+}
+
+/// What a cluster has done with its new keys.
+#[derive(Clone, Debug, Serialize)]
+pub struct IzarVerdict {
+    pub first_slot: Slot,
+    /// Counts of all duties from then on, by name. This leaves out the slots that have an excuse.
+    pub served: BTreeMap<&'static str, DutyCounts>,
+    /// Where the handover stopped, unless the splits became ready.
+    pub problem: Option<String>,
+}
+
+impl IzarVerdict {
+    fn evaluate(chain: &Chain, view: &View, excuses: &Excuses, last: Slot) -> Option<Self> {
+        let IzarView { first_slot, handover } = view.izar.as_ref()?;
+        let slots = *first_slot..=last.max(*first_slot);
+
+        let mut served = count_served(chain, view, excuses, slots.clone());
+        for (slot, seen) in view.slots.range(slots) {
+            if excuses.of(*slot).is_none() {
+                let attestations = served.entry("attestation").or_default();
+                attestations.due += seen.duties;
+                attestations.done += seen.included;
+            }
+        }
+
+        let problem = match (handover.stage, &handover.problem) {
+            (HandoverStage::Ready, _) => None,
+            (stage, Some(problem)) => Some(format!("{stage} {problem}")),
+            (stage, None) => Some(stage.to_string()),
+        };
+        Some(Self { first_slot: *first_slot, served, problem })
+    }
 }
 
 /// Quantiles of a time in milliseconds.
@@ -73,6 +107,9 @@ pub struct DemoVerdict {
     /// Counts of the duties other than attestations, by name. This leaves out the slots that
     /// have an excuse.
     pub served: BTreeMap<&'static str, DutyCounts>,
+    /// Only if the chain crosses Izar.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub izar: Option<IzarVerdict>,
     /// Slots with an attestation that was not included.
     pub missed: Vec<Missed>,
     /// Nodes that crashed.
@@ -142,11 +179,13 @@ impl DemoVerdict {
                 }
             })
             .collect();
-        let served = count_served(chain, view, excuses, last);
+        let served = count_served(chain, view, excuses, Slot::new(0)..=last);
+        let izar = IzarVerdict::evaluate(chain, view, excuses, last);
         let pairs = chain.slashable_pairs().to_vec();
 
         let passed = pairs.is_empty()
             && crashes.is_empty()
+            && izar.as_ref().is_none_or(|izar| izar.problem.is_none())
             && missed.iter().all(|missed| missed.excused)
             && served.values().all(|served| served.done == served.due)
             && judged.iter().any(|(_, seen)| seen.included > 0);
@@ -167,6 +206,7 @@ impl DemoVerdict {
             included: judged.iter().map(|(_, seen)| seen.included).sum(),
             included_at_distance_1: judged.iter().map(|(_, seen)| on_time(seen)).sum(),
             served,
+            izar,
             missed,
             crashes,
             slashable_pairs: pairs.len(),
@@ -187,15 +227,15 @@ impl DemoVerdict {
     }
 }
 
-/// Sums the duties other than attestations that the operators could have done, up to `last`.
+/// Sums the duties other than attestations that the operators could have done in `slots`.
 fn count_served(
     chain: &Chain,
     view: &View,
     excuses: &Excuses,
-    last: Slot,
+    slots: RangeInclusive<Slot>,
 ) -> BTreeMap<&'static str, DutyCounts> {
     let mut served = BTreeMap::<&'static str, DutyCounts>::new();
-    for (slot, seen) in view.slots.range(..=last) {
+    for (slot, seen) in view.slots.range(slots) {
         if excuses.of(*slot).is_some() {
             continue;
         }

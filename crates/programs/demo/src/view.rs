@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_sim::chain::{Chain, DutyCounts};
 use hearth_types::{Slot, Threshold, UnixMillis};
 
-use crate::Options;
 use crate::operator::OperatorEvent;
+use crate::{HandoverProgress, Options};
 
 /// Number of slots that are kept for the verdict.
 const SLOTS_KEPT: usize = 100_000;
@@ -75,6 +75,13 @@ pub struct SlotView {
     pub failures: BTreeMap<u8, String>,
 }
 
+/// The way across Izar.
+#[derive(Clone, Debug)]
+pub struct IzarView {
+    pub first_slot: Slot,
+    pub handover: HandoverProgress,
+}
+
 /// Complete state for the display.
 #[derive(Clone, Debug)]
 pub struct View {
@@ -86,6 +93,8 @@ pub struct View {
     pub threshold: usize,
     /// Slot of the first block with an attestation.
     pub first_included: Option<Slot>,
+    /// Only if the chain crosses Izar.
+    pub izar: Option<IzarView>,
     /// Whether these are SSV operators, which make all sync contributions without infosync.
     is_committee: bool,
     genesis: UnixMillis,
@@ -108,6 +117,7 @@ impl View {
             slots: BTreeMap::new(),
             threshold: Threshold::default_for(options.operators).count(),
             first_included: None,
+            izar: None,
             is_committee: options.ssv,
             genesis,
             slot_ms: options.slot_ms,
@@ -158,6 +168,14 @@ impl View {
             }
             _ => format!("Attesting with {running} of {all} operators."),
         }
+    }
+
+    /// When Izar begins, and how far the handover has come. `None` if the chain doesn't cross it.
+    pub fn izar_sentence(&self) -> Option<String> {
+        let IzarView { first_slot, handover } = self.izar.as_ref()?;
+        let has_begun = self.slots.get(first_slot).is_some_and(|slot| slot.running.is_some());
+        let verb = if has_begun { "began" } else { "begins" };
+        Some(format!("Izar {verb} in slot {first_slot}. {}", handover.stage))
     }
 
     /// Records that a new process has been started for an operator.

@@ -92,6 +92,9 @@ export type Commands = {
   away: { request: AwayRequest; reply: AwayReply; acts: true };
   allow_contact: { request: AllowContactRequest; reply: AllowContactReply; acts: true };
   drill: { request: DrillRequest; reply: DrillReply; acts: true };
+  plan_splits: { request: PlanSplitsRequest; reply: SplitPlan; acts: true };
+  change_splits: { request: ChangeSplitsRequest; reply: SplitsView; acts: true };
+  upload_split: { request: UploadSplitRequest; reply: UploadSplitReply; acts: true };
   find_beacons: { request: FindBeaconsRequest; reply: FindBeaconsReply; acts: true };
   search_home: { request: SearchHomeRequest; reply: SearchHomeReply; acts: true };
   settings: { request: SettingsRequest; reply: SettingsReply; acts: false };
@@ -291,7 +294,9 @@ export type AlertKind = { "code": "not_signing",
   /** Attestations from that time that aren't on chain. */
   missed: number,
   /** Attestations from that time whose result is unknown. */
-  unknown: number, } | { "code": "no_beacon_node",
+  unknown: number,
+  /** Epochs from Izar on for which it's unknown whether they had duties. */
+  unknown_epochs?: number, } | { "code": "no_beacon_node",
   /** Number of beacon nodes. */
   known: number,
   /** Beacon nodes that do not support the current network upgrade. */
@@ -447,7 +452,21 @@ export type AlertKind = { "code": "not_signing",
   /** Number of these validators. */
   validators: number,
   /** Why their operators can't sign, in whole sentences. */
-  reason: string, } | { "code": "izar_transaction_pending",
+  reason: string,
+  /** Whether the next step is to split the keys among the operators. */
+  can_split?: boolean, } | { "code": "split_ending",
+  /** Number of these validators. */
+  validators: number,
+  /** When the first of them ends. */
+  until_ms: number, } | { "code": "split_offered",
+  /** Number of the operator. */
+  seat: number, name: string, } | { "code": "split_table_missing",
+  /** Why the table can't be stored or was discarded, if that's known. */
+  reason: string | null, } | { "code": "splits_unavailable", reason: string, } | { "code": "split_key_differs",
+  /** Number of these validators. */
+  validators: number, } | { "code": "split_trial_fails" } | { "code": "block_unfit",
+  /** Slot of the latest such block. */
+  slot: number, } | { "code": "izar_transaction_pending",
   /** Number of validators with such a transaction. */
   validators: number,
   /** Whether one would replace an earlier registration after the deadline. */
@@ -836,6 +855,8 @@ export type ChangeSettingsRequest = {
   ssv_ceremonies?: string, };
 
 export type ChangeSharedRequest = { cluster: string | null, change: SharedChange, };
+
+export type ChangeSplitsRequest = { cluster: string | null, action: SplitAction, };
 
 export type ChannelKind = "webhook" | "ntfy" | "telegram" | "email";
 
@@ -1294,6 +1315,8 @@ export type ClusterView = {
   deposit: DepositView,
   /** The stake, if its operators share it through a Safe. No wallet then pays a deposit directly. */
   shared?: SharedStakeView,
+  /** The validators' keys for Izar, if the cluster has any or is about to get them. */
+  splits?: SplitsView,
   /** Next duty; `None` if none is known. */
   next_duty: NextDuty | null,
   /** Next block and sync committee. */
@@ -1531,6 +1554,12 @@ export type CreateEnrRequest = {
 export type DataPart = {
   /** Hex digits without `0x`. */
   digits: string, meaning: string, };
+
+export type DealtSplit = {
+  /** The exact text of the file. */
+  description: string,
+  /** Each operator's encrypted share, in their order. */
+  shares: Array<string>, };
 
 export type Delivery = {
   /** Time of the attempt. */
@@ -2100,6 +2129,8 @@ export type FetchDepositsRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null, };
 
+export type FilePosition = { file: SplitFile, offset: number, };
+
 export type FileReceiver = "launchpad" | "manager";
 
 export type FindBeaconsReply = {
@@ -2494,7 +2525,9 @@ export type KeyStatus = { validator: string,
   origin: KeyOrigin | null,
   /** The ID of a transaction that was handed out and can still get into a block, where it would
  * replace this registration. It can be canceled. */
-  outstanding: number | null, };
+  outstanding: number | null,
+  /** Only at [`KeyStage::Finalized`]. */
+  registered?: unknown, };
 
 export type KeySwitch = {
   /** Lock hash of the changed cluster. */
@@ -2523,6 +2556,10 @@ export type KeysReply = {
   in_keychain: boolean,
   /** The paths of the backups that are still where this node wrote them. */
   backups: Array<string>,
+  /** Whether a split of a key for Izar has become ready or been destroyed since the latest backup. */
+  lacks_split?: boolean,
+  /** Those of `backups` that still have the share of a destroyed split. */
+  old_split_backups?: Array<string>,
   /** Earlier key shares of the same validators, newest first. */
   earlier: Array<KeyGeneration>,
   /** The pending switch to new key shares, if there is one. */
@@ -2560,6 +2597,10 @@ export type KnownDependency = { on: Dependency,
 export type LeaveFormingRequest = {
   /** Whether the owner has read the effect and confirms it. */
   confirmed: boolean, };
+
+export type LifetimeChoice = { first_epoch: number | null, epochs: number | null,
+  /** In slots. */
+  period: number | null, };
 
 export type LinkCode = {
   /** The number of modules (small squares) along each side. */
@@ -2984,6 +3025,12 @@ export type NotificationSettings = {
   digest: boolean,
   /** Codes of the muted kinds of alerts, in alphabetical order. */
   muted: Array<string>, };
+
+export type OfferView = { from: number, is_own: boolean,
+  /** The [`offer_hash`]. */
+  code: SplitCode,
+  /** Accepting fails unless the descriptions say the same. */
+  splits: Array<SplitSummary>, accepted_by: Array<number>, declined_by: Array<number>, };
 
 export type OfferedClient = { name: string, layer: ClientLayer,
   /** The client's version, or `None` if the owner supplied the binary. */
@@ -3501,11 +3548,23 @@ export type PlanSeatsRequest = {
   /** All seats. */
   seats: Array<SeatKind>, };
 
+export type PlanSplitsRequest = { cluster: string | null,
+  /** Default: all that have a registered key. */
+  validators: string[], lifetime: LifetimeChoice,
+  /** The hash of the encryption keys, once the owner has compared its words. All operators must
+ * then be online. Without it, the plan has no [`SplitPlan::recipients`]. */
+  confirmed_keys: string | null, };
+
 export type PlannedMember = {
   /** Address with checksum. */
   wallet: string,
   /** The member's contribution to the 32 ETH. */
   part: string, };
+
+export type PlannedSplit = { summary: SplitSummary, context: unknown, record: unknown, lifetime: unknown,
+  /** The leaves that any operator remembers. The other operators are only asked for a plan with
+ * recipients. */
+  remembered: unknown, };
 
 export type PlannedStake = {
   /** Explains to the user how the money could be lost. Show this before anything else. */
@@ -3520,6 +3579,14 @@ export type PlannedStake = {
   own_wallet: string | null, };
 
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
+
+export type PracticeIzar = { stage: PracticeIzarStage,
+  /** The directory with the new keystores. */
+  keystores: string,
+  /** Their password, which protects nothing of value. */
+  password: string, };
+
+export type PracticeIzarStage = { "kind": "opening" } | { "kind": "register", validator: string, file: string, } | { "kind": "finalizing" } | { "kind": "split" } | { "kind": "forking" } | { "kind": "signing" } | { "kind": "too_late" };
 
 export type PracticeOperator = {
   /** Id for commands, from 2. It can differ from the number in the cluster. */
@@ -3720,7 +3787,7 @@ export type RehearsalCommand = { "kind": "invite" } | { "kind": "stop",
   /** Id of its operator. */
   operator: number, } | { "kind": "lose",
   /** Id of its operator. */
-  operator: number, } | { "kind": "lose_computer" } | { "kind": "pay", transaction: Transaction, } | { "kind": "sign", message: SafeMessage, };
+  operator: number, } | { "kind": "lose_computer" } | { "kind": "schedule_izar" } | { "kind": "pay", transaction: Transaction, } | { "kind": "sign", message: SafeMessage, };
 
 export type RehearsalMessage = { "kind": "state", state: RehearsalState, } | { "kind": "done",
   /** Number of the request. */
@@ -3749,7 +3816,9 @@ export type RehearsalState = {
   /** Invitations that no practice operator has received. */
   open_invitations: number,
   /** The practice operators. */
-  operators: Array<PracticeOperator>, };
+  operators: Array<PracticeOperator>,
+  /** Only after [`RehearsalCommand::ScheduleIzar`]. */
+  izar?: PracticeIzar, };
 
 export type ReleaseView = { version: string,
   /** Changes that matter to owners, in plain words. */
@@ -4070,6 +4139,14 @@ export type SetupView = {
 
 export type Severity = "info" | "warning" | "critical";
 
+export type ShareKeysView = {
+  /** The operators who have started a handover, and haven't made their offer yet. */
+  started_by: Array<number>,
+  /** The operators whose keys this node doesn't have. */
+  missing: Array<number>,
+  /** The [`keys_hash`], once none is missing. */
+  code: SplitCode | null, };
+
 export type SharedAction = { "kind": "trial",
   /** A new wallet that will replace a member's. Defaults to this member's current wallet. */
   wallet: string | null, } | { "kind": "create",
@@ -4310,6 +4387,8 @@ export type SignDepositsRequest = {
  * signs nothing. By default, this isn't checked. */
   seen?: string, };
 
+export type SigningEpochs = { from: string, until: string, from_ms: number, until_ms: number, };
+
 export type SkipStepRequest = { step: SetupStepKind,
   /** `false` opens it again. */
   skipped: boolean, };
@@ -4383,7 +4462,59 @@ export type SnoozeRequest = {
   /** When the snooze ends. `None` ends it immediately. */
   until_ms: number | null, };
 
+export type SplitAction = { "kind": "start" } | { "kind": "cancel" } | { "kind": "offer", splits: Array<DealtSplit>, } | { "kind": "accept", offer: string, } | { "kind": "decline", offer: string, };
+
+export type SplitCode = { hash: string, words: Array<string>, };
+
+export type SplitFile = "vrf_cache" | "table";
+
+export type SplitHolder = { operator: number,
+  /** It's only 100 once the table has been checked. */
+  table_percent: number,
+  /** Whether its node can't store the table, for example because its disk is full. */
+  cannot_store: boolean, };
+
+export type SplitPlan = { cluster: string, is_private_network: boolean, splits: Array<PlannedSplit>,
+  /** The validators that were left out, because they have no finalized registration. */
+  unregistered: string[],
+  /** The space that each operator needs for all tables. */
+  disk_bytes: number,
+  /** The free space on this node's disk, if it's known. */
+  free_bytes: number | null,
+  /** What this node sends if every other operator fetches the tables from it. */
+  upload_bytes: number,
+  /** Each operator's encryption key. Their [`keys_hash`] is the confirmed one. */
+  recipients: Array<string>, };
+
+export type SplitSigning = {
+  /** Whether this node has verified every quorum's trial signature. */
+  is_ready: boolean,
+  /** The part of its lifetime in which it signs. `None` until a renewal's takeover is agreed. */
+  epochs: SigningEpochs | null, };
+
+export type SplitSummary = { validator: string, index: string, first_epoch: string, epochs: number, from_ms: number, until_ms: number, table_bytes: number, };
+
 export type SplitValidator = { pubkey: string, index: string, };
+
+export type SplitView = {
+  /** The SHA-256 of the description. */
+  hash: string, summary: SplitSummary,
+  /** Whether the chain has this split's key for the validator. `None` if that's unknown. */
+  has_registered_key: boolean | null,
+  /** This node, and each operator that says that it has accepted the split. */
+  operators: Array<SplitHolder>, table: TableState, signing: SplitSigning, };
+
+export type SplitsView = {
+  /** Only while this node has an encryption key. */
+  keys: ShareKeysView | null,
+  /** This node's offer until all operators have accepted it, and those that wait for its user. */
+  offers: Array<OfferView>,
+  /** The splits that this node has accepted, by validator and first epoch. */
+  splits: Array<SplitView>,
+  /** Whether Izar has begun, and one of the splits signs in this epoch. The status task sets this. */
+  is_signing: boolean, last_trial: TrialView | null,
+  /** Why the signer can't use any splits, or can't open one of them. */
+  problems: Array<string>, };
 
 export type SsvCeremony = {
   /** Address of each operator's server for ceremonies. */
@@ -4911,7 +5042,7 @@ export type StepAction = { "kind": "open", place: StepPlace, } | { "kind": "run"
   /** The command, quoted for the shell. */
   command: string, } | { "kind": "copy", text: string, } | { "kind": "measure" };
 
-export type StepPlace = "cluster" | "misses" | "beacons" | "log" | "exit" | "force_exit";
+export type StepPlace = "cluster" | "misses" | "beacons" | "log" | "exit" | "force_exit" | "split";
 
 export type StopReply = {
   /** Whether the node is stopping. `false` if the request wasn't confirmed. */
@@ -4947,6 +5078,12 @@ export type SyncCommitteeTerm = { from_ms: number, until_ms: number,
   /** How many of the cluster's validators are members. */
   validators: number, };
 
+export type TableState = { "kind": "fetching",
+  /** When the last piece arrived, or this node began to wait for one. */
+  progress_ms: number,
+  /** Why the last piece couldn't be stored, or the last copy was discarded. */
+  problem: string | null, } | { "kind": "checking" } | { "kind": "checked" };
+
 export type TakeSeatRequest = { link: string,
   /** Address from this operator's own wallet. A new cluster with a shared stake requires it. */
   wallet?: string,
@@ -4980,7 +5117,7 @@ export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind"
   /** Code of its kind. */
   code: string, } | { "kind": "backup" } | { "kind": "backup_test" } | { "kind": "old_shares" } | { "kind": "deposit" } | { "kind": "shared_stake" } | { "kind": "activation" } | { "kind": "consolidation",
   /** Index of the validator whose stake moves. */
-  validator: string, } | { "kind": "izar" } | { "kind": "stake",
+  validator: string, } | { "kind": "izar" } | { "kind": "split" } | { "kind": "stake",
   /** The validator's public key. */
   validator: string, notice: StakeNoticeKind, } | { "kind": "step", step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" };
 
@@ -5067,6 +5204,22 @@ export type TrendsRequest = {
   cluster: string | null,
   /** Whether to list each validator. That takes a moment for thousands. */
   validators: boolean, };
+
+export type TrialOperator = { number: number,
+  /** Whether its parts were in a quorum with a valid signature. */
+  proven: boolean,
+  /** Whether its signer says that it signs no attestations for now. */
+  sits_out: boolean,
+  /** When its floor is reached. `None` while it has none, because its clock isn't confirmed. */
+  until_ms: number | null,
+  /** Whether it skips the other duties of the current period. */
+  only_attests: boolean, };
+
+export type TrialView = { at_ms: number,
+  /** Whether a threshold of operators is proven, and doesn't sit out. */
+  can_sign: boolean,
+  /** This node, and the operators that answered. */
+  operators: Array<TrialOperator>, };
 
 export type UiError = {
   /** Code for programs. */
@@ -5190,6 +5343,19 @@ export type UpgradeReadiness = { name: string,
   /** This node, and then the other operators of each cluster. For Izar, a last entry sums up the
  * owner's validators. */
   operators: Array<OperatorReadiness>, };
+
+export type UploadSplitReply = {
+  /** `None` once everything has arrived. Keep the files until the view shows the table as
+ * checked, because the node asks for them again if the check fails. */
+  wanted: FilePosition | null, };
+
+export type UploadSplitRequest = { cluster: string | null,
+  /** The SHA-256 of the description. */
+  split: string, piece: UploadedPiece | null, };
+
+export type UploadedPiece = { at: FilePosition, bytes: string,
+  /** Whether the file ends here. */
+  is_last: boolean, };
 
 export type ValidatorDetail = {
   /** The validator's group public key. */

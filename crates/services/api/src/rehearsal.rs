@@ -50,6 +50,8 @@ pub enum RehearsalCommand {
     },
     /// Replaces the owner's node by an empty one at the same path.
     LoseComputer,
+    /// Schedules Heze and Izar, and creates a small new key for each of the owner's validators.
+    ScheduleIzar,
     /// Sends a transaction with the practice wallet.
     Pay { transaction: Transaction },
     /// Signs a message of a Safe with the practice wallet that it names.
@@ -102,6 +104,41 @@ pub struct RehearsalState {
     pub open_invitations: u8,
     /// The practice operators.
     pub operators: Vec<PracticeOperator>,
+    /// Only after [`RehearsalCommand::ScheduleIzar`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub izar: Option<PracticeIzar>,
+}
+
+/// The way of the owner's validators through Izar.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PracticeIzar {
+    pub stage: PracticeIzarStage,
+    /// The directory with the new keystores.
+    pub keystores: String,
+    /// Their password, which protects nothing of value.
+    pub password: String,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum PracticeIzarStage {
+    /// Registration opens in a moment, with Heze.
+    Opening,
+    /// The owner registers this validator's new key, from this file.
+    Register { validator: String, file: String },
+    /// The registrations aren't finalized yet.
+    Finalizing,
+    /// The owner splits the keys.
+    Split,
+    /// The splits are ready, so Izar begins in a moment.
+    Forking,
+    /// A block has included an attestation with a new key.
+    Signing,
+    /// Izar has begun before the splits were ready.
+    TooLate,
 }
 
 /// A simulated wallet.

@@ -1,4 +1,4 @@
-import type { Forming, PracticeOperator } from "$api";
+import type { Forming, PracticeIzar, PracticeOperator } from "$api";
 
 import type { Clock } from "../../lib/clock";
 import { Failure, type AppShell } from "../backend";
@@ -29,6 +29,7 @@ export function fakePractice(
     words: [],
     problem: null,
   }));
+  let izar: PracticeIzar | undefined;
   /** The organizer stands in for the operator whose seat the user has. */
   const seated = ({ id, name }: PracticeOperator): string => {
     const now = forming();
@@ -49,6 +50,7 @@ export function fakePractice(
           name: seated(operator),
           words: forming()?.words ?? [],
         })),
+        ...(izar && { izar }),
       }),
     rehearse: (command) => {
       if (!world.connected) {
@@ -57,6 +59,8 @@ export function fakePractice(
         );
       }
       if (command.kind === "lose_computer") world.clusters = [];
+      if (command.kind === "schedule_izar")
+        izar = { stage: { kind: "split" }, keystores: "/tmp/practice/files/validator_keys", password: "test password" };
       if ("operator" in command) {
         const away = world.clusters[0]?.awaySinceMs;
         if (command.kind === "start") away?.delete(command.operator);

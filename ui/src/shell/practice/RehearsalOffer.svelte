@@ -4,6 +4,7 @@
   import { useApp } from "../../model/app.svelte";
   import { readings } from "../../model/rehearsal.svelte";
   import { ether } from "../../screens/shared/words";
+  import IzarStep from "./IzarStep.svelte";
 
   /**
    * The practice bar's content while the user sets up a simulated cluster. It offers what their friends or wallet would
@@ -23,8 +24,11 @@
   const balance = $derived(rehearsal.state?.wallets?.[0]?.balance_wei);
   const stuckOperator = $derived(operators.find(({ state, problem }) => state === "running" && problem !== null));
   const hasHadDuties = $derived(node.view?.clusters.some(({ strip }) => strip.length > 0) ?? false);
+  const izar = $derived(rehearsal.state?.izar);
   const comparesWords = $derived(
-    newCluster.unfinished?.stage === "agreeing" || committee.state?.due === "compare_words",
+    newCluster.unfinished?.stage === "agreeing" ||
+      committee.state?.due === "compare_words" ||
+      (izar?.stage.kind === "split" && readings(operators).length > 0),
   );
   // These pages ask for an address in several places, so offer to copy the simulated wallet's.
   const needsAddress = $derived(["hire", "fees", "manage", "ssv-operator"].includes(router.route.name));
@@ -41,6 +45,8 @@
   {:else}
     <p>{t("demo.wordsSoon")}</p>
   {/each}
+{:else if izar !== undefined && node.hasClusters}
+  <IzarStep {izar} />
 {:else}
   <p>
     {balance !== undefined && node.chosen(null)?.shared !== undefined

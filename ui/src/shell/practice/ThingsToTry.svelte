@@ -79,6 +79,13 @@
         {@render eventButton(t("committee.watch"), { name: "fees", account: rehearsal.state.wallet })}
       </div>
     {/if}
+    {#if hasKeyShares && validator !== undefined && cluster?.shared === undefined && rehearsal.state?.izar === undefined}
+      <h3>{t("demo.izarTitle")}</h3>
+      <p class="muted">{t("demo.izarText")}</p>
+      <div class="buttons">
+        {@render eventButton(t("demo.izarSchedule"), { name: "home" }, { kind: "schedule_izar" })}
+      </div>
+    {/if}
     {#if hasKeyShares && validator !== undefined}
       <h3>{t("demo.stakeTitle")}</h3>
       <p class="muted">{t(cluster?.shared === undefined ? "demo.stakeText" : "shared.practice.text")}</p>

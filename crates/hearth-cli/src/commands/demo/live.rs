@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context;
 use crossterm::event::{Event, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use futures::StreamExt;
-use hearth_demo::{Demo, DemoVerdict, OperatorView, SlotView, State, View};
+use hearth_demo::{Change, Demo, DemoVerdict, OperatorView, SlotView, State, View};
 use hearth_types::Slot;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -44,14 +44,18 @@ impl Drop for TerminalGuard {
     }
 }
 
-/// Advances the demo, redraws the view and handles keys, until the user quits.
+/// Advances the demo, redraws the view and handles keys, until the user quits or the keys run out.
 async fn drive(demo: &mut Demo, terminal: &mut ratatui::DefaultTerminal) -> anyhow::Result<()> {
     let mut keys = EventStream::new();
     let mut redraw = tokio::time::interval(MIN_REDRAW_INTERVAL);
     redraw.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     loop {
         tokio::select! {
-            _ = demo.next() => {}
+            change = demo.next() => {
+                if change == Change::Over {
+                    return Ok(());
+                }
+            }
             _ = redraw.tick() => { terminal.draw(|frame| draw(frame, demo.view()))?; }
             key = keys.next() => match key {
                 Some(Ok(Event::Key(key))) if key.kind == KeyEventKind::Press => {
@@ -81,7 +85,7 @@ fn draw(frame: &mut Frame, view: &View) {
     let [body, foot] = Layout::vertical([Constraint::Fill(1), Constraint::Length(height(&footer))])
         .areas(frame.area());
     let [top, ring, slots] = Layout::vertical([
-        Constraint::Length(3),
+        Constraint::Length(3 + u16::from(view.izar.is_some())),
         // The borders and the heading take three rows.
         Constraint::Length(operators + 3),
         Constraint::Min(5),
@@ -122,7 +126,8 @@ fn headline(view: &View) -> Paragraph<'static> {
     let can_sign = view.running() >= view.threshold;
     let (mark, color) = if can_sign { ("▲ ", EMBER) } else { ("△ ", Color::Red) };
     let line = Line::from(vec![Span::from(mark).fg(color), Span::from(view.sentence()).bold()]);
-    Paragraph::new(line)
+    let izar = view.izar_sentence().map(|sentence| Line::from(format!("  {sentence}")));
+    Paragraph::new(Vec::from_iter([line].into_iter().chain(izar)))
         .block(Block::bordered().title(" Hearth demo: one cluster, real nodes, a simulated chain "))
 }
 

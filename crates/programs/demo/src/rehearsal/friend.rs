@@ -25,6 +25,7 @@ use tokio::sync::watch;
 use super::POLL_INTERVAL;
 use super::checklist::{FriendSeat, unfinished_committee};
 use super::member::Member;
+use crate::new_keys::accept_offers;
 
 /// Passphrase of the backups in a practice run. They protect nothing of value.
 pub const PASSPHRASE: &str = "only a rehearsal";
@@ -53,6 +54,8 @@ pub(super) struct Friend {
     report: watch::Sender<Report>,
     /// Invitation link of the last cluster change that the friend accepted.
     accepted: Option<String>,
+    /// The words of the last step in handing over keys for Izar, until the splits are ready.
+    split_words: Vec<String>,
 }
 
 impl Friend {
@@ -63,7 +66,7 @@ impl Friend {
         seat: FriendSeat,
         report: watch::Sender<Report>,
     ) -> Self {
-        Self { data_folder, files, chain, seat, report, accepted: None }
+        Self { data_folder, files, chain, seat, report, accepted: None, split_words: Vec::new() }
     }
 
     /// Takes each step that the node offers, until the future is dropped.
@@ -101,7 +104,7 @@ impl Friend {
         let words = match &forming {
             Some(forming) if is_in_lobby => forming.words.clone(),
             _ if committee.is_some() => self.seat.words.clone(),
-            _ => Vec::new(),
+            _ => self.read_split_words(&clusters),
         };
         self.report.send_modify(|report| report.words = words);
 
@@ -114,6 +117,7 @@ impl Friend {
         for cluster in &clusters {
             self.join_change(node, cluster).await?;
             agree(node, cluster).await?;
+            accept_offers(node, cluster).await?;
             self.look_after_keys(node, cluster.id).await?;
             if let Some(stake) = &cluster.shared {
                 Member { node, chain: &self.chain, cluster: Some(cluster.id) }
@@ -122,6 +126,23 @@ impl Friend {
             }
         }
         Ok(())
+    }
+
+    /// The code of the encryption keys, and then the words of the offer. Those are kept, because the
+    /// user compares them after the friend has accepted.
+    fn read_split_words(&mut self, clusters: &[ClusterView]) -> Vec<String> {
+        let Some(view) = clusters.iter().find_map(|cluster| cluster.splits.as_deref()) else {
+            return Vec::new();
+        };
+
+        let started = view.keys.as_ref().filter(|keys| !keys.started_by.is_empty());
+        let offer = view.offers.first().map(|offer| &offer.code);
+        if let Some(code) = offer.or_else(|| started?.code.as_ref()) {
+            self.split_words.clone_from(&code.words);
+        } else if view.splits.iter().all(|split| split.signing.is_ready) {
+            self.split_words.clear();
+        }
+        self.split_words.clone()
     }
 
     /// Accepts the invitation to a cluster change, if another operator has asked for one.

@@ -21,6 +21,7 @@ use super::contracts::Contracts;
 use super::deposits::{Deposits, Refund, Stake, final_slot};
 use super::payloads;
 use crate::chain::{Chain, Rates};
+use crate::requests::izar::Registration;
 use crate::requests::{Constants, Effect, PendingWithdrawal, State, Validator};
 
 /// How many epochs' balances are kept, and how many blocks' withdrawals.
@@ -125,6 +126,10 @@ impl Balances {
         };
         let refunds = ledger.refunds.iter().filter(|it| it.address == address && it.slot <= slot);
         own.map(|(index, _)| paid(index)).chain(refunds.map(|it| it.amount.get())).sum()
+    }
+
+    pub(super) fn add_registration(&self, registration: Registration) {
+        self.lock().state.add_registration(registration);
     }
 
     pub(super) fn with_state<T>(&self, read: impl FnOnce(&State) -> T) -> T {

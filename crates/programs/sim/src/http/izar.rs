@@ -15,7 +15,7 @@ pub(super) use contract::Registry;
 pub use contract::{ContractCode, REGISTRATION_CONTRACT, RegistrationContract};
 use hearth_types::{
     ChainSpec, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot,
-    ValidatorPubkey,
+    ValidatorIndex, ValidatorPubkey,
 };
 use hearth_xmss::KeyRecord;
 use serde::Serialize;
@@ -70,6 +70,17 @@ impl SharedChain {
         let request = RegistrationRequest { sender, validator, pq_data, sweep_threshold: 0 };
         self.with_registry(|registry| registry.add(request, slot));
         slot
+    }
+
+    /// Puts a registration into the genesis state, where it's already finalized.
+    pub fn register_key_at_genesis(&self, validator_index: ValidatorIndex, record: KeyRecord) {
+        self.balances.add_registration(Registration {
+            validator_index,
+            pq_data: record.to_bytes(),
+            target_index: validator_index,
+            sweep_threshold: 0,
+            slot: Slot::new(0),
+        });
     }
 
     /// The registrations in the head state, or in the last one before Izar.

@@ -142,7 +142,7 @@ impl State {
             None if self.is_key_of_another(&pq_data, validator_index, slot) => return None,
             None => validator_index,
         };
-        self.registration_writes.push(Registration {
+        self.add_registration(Registration {
             validator_index,
             pq_data,
             target_index,
@@ -150,6 +150,10 @@ impl State {
             slot,
         });
         Some(())
+    }
+
+    pub(crate) fn add_registration(&mut self, registration: Registration) {
+        self.registration_writes.push(registration);
     }
 
     fn is_key_of_another(&self, pq_data: &[u8; 80], own: ValidatorIndex, slot: Slot) -> bool {

@@ -7,9 +7,9 @@
 use std::path::{Path, PathBuf};
 
 use hearth_api::committee::CommitteeAction;
-use hearth_api::rehearsal::RehearsalState;
+use hearth_api::rehearsal::{PracticeIzar, PracticeIzarStage, RehearsalState};
 use hearth_api::shared_stake::SharedKind;
-use hearth_types::ValidatorIndex;
+use hearth_types::{IZAR_DRAFTS_DATE, ValidatorIndex};
 
 use super::step::{RunKind, Step};
 use crate::output::argument;
@@ -71,6 +71,7 @@ impl Guide {
                 &format!("{DEPOSIT} --keyshares {}", argument(Path::new(keyshares))),
             ),
             Step::Explore { validator, kind } => self.things_to_try(*validator, *kind),
+            Step::Izar(izar) => self.izar_step(izar),
             Step::Replace(seat) => self.suggest(
                 "To give the lost operator's seat to someone new",
                 &format!("cluster replace-operator {seat} --nickname Sam"),
@@ -203,6 +204,40 @@ impl Guide {
         self.suggest(purpose, &arguments)
     }
 
+    fn izar_step(&self, izar: &PracticeIzar) -> String {
+        match &izar.stage {
+            PracticeIzarStage::Opening => self.suggest(
+                &format!(
+                    "Izar is scheduled. It follows the drafts of {IZAR_DRAFTS_DATE}.\n\
+                 Registration opens in half a minute. To see what the upgrade needs"
+                ),
+                "status",
+            ),
+            PracticeIzarStage::Register { file, .. } => self.suggest(
+                "The practice run has created a new key, in place of the deposit tool, so you\n\
+                 have no SHA-256 to compare. Next, register that key",
+                &format!("validator register-key {} --browser", argument(Path::new(file))),
+            ),
+            PracticeIzarStage::Finalizing => {
+                self.suggest("The registration is being finalized. To follow it", "status")
+            }
+            PracticeIzarStage::Split => self.suggest(
+                &format!("Next, split the key. Its password is \"{}\"", izar.password),
+                &format!("keys split-xmss {}", argument(Path::new(&izar.keystores))),
+            ),
+            PracticeIzarStage::Forking => self.suggest(
+                "The split is ready, so Izar begins in half a minute. To see the split",
+                "keys",
+            ),
+            PracticeIzarStage::Signing => self.suggest(
+                "Your validator has attested with its new key. To see how it's doing",
+                "status",
+            ),
+            PracticeIzarStage::TooLate => self
+                .suggest("Izar began before the split was ready. To see what that means", "status"),
+        }
+    }
+
     fn things_to_try(&self, validator: ValidatorIndex, kind: RunKind) -> String {
         let money = match kind {
             RunKind::Friends | RunKind::Professionals => self.suggest(
@@ -213,11 +248,17 @@ impl Guide {
         };
         // Professionals exit a validator when its owner's wallet asks them to.
         let wallet = if kind == RunKind::Professionals { " --browser" } else { "" };
+        let izar = if kind == RunKind::Friends {
+            "\nTo take the validator through the Izar upgrade, type here: izar"
+        } else {
+            ""
+        };
         [
             self.suggest("Your validator is active. To see how it's doing", "status"),
             money,
-            "To practice an outage or a loss, type here: stop 2, lose 2 or lose computer"
-                .to_owned(),
+            format!(
+                "To practice an outage or a loss, type here: stop 2, lose 2 or lose computer{izar}"
+            ),
             self.suggest(
                 "To finish, exit the validator",
                 &format!("validator exit {validator}{wallet}"),
@@ -298,6 +339,23 @@ mod tests {
             SharedKind::Refund,
         ];
         steps.extend(kinds.map(Step::Safe));
+
+        let stages = [
+            PracticeIzarStage::Opening,
+            PracticeIzarStage::Register { validator: String::new(), file: "key.json".into() },
+            PracticeIzarStage::Finalizing,
+            PracticeIzarStage::Split,
+            PracticeIzarStage::Forking,
+            PracticeIzarStage::Signing,
+            PracticeIzarStage::TooLate,
+        ];
+        steps.extend(stages.map(|stage| {
+            Step::Izar(PracticeIzar {
+                stage,
+                keystores: "keys".into(),
+                password: "test password".into(),
+            })
+        }));
 
         let actions = "set_client create_key test_key_backup compare_words set_account register_operator admit_owner \
                        choose begin backup register";

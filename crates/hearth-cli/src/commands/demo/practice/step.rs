@@ -14,7 +14,7 @@ use hearth_api::deposit::DepositStep;
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::forming::FormingStage;
-use hearth_api::rehearsal::{PracticeOperatorState, RehearsalState};
+use hearth_api::rehearsal::{PracticeIzar, PracticeOperatorState, RehearsalState};
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_api::shared_stake::SharedKind;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
@@ -45,6 +45,8 @@ pub(super) enum Step {
         validator: ValidatorIndex,
         kind: RunKind,
     },
+    /// Take the validator across Izar.
+    Izar(PracticeIzar),
     /// Give the seat with this number to someone else, because its operator has been lost.
     Replace(u8),
     /// Restore a backup, from this path if it's known.
@@ -129,6 +131,9 @@ async fn cluster_step(
         ClusterStage::Active => {
             if let Some(seat) = lost_seat(cluster, state) {
                 return Ok(Some(Step::Replace(seat)));
+            }
+            if let Some(izar) = &state.izar {
+                return Ok(Some(Step::Izar(izar.clone())));
             }
 
             let validators = node.cluster(ClusterRequest { cluster: id }).await?.validators;

@@ -31,6 +31,7 @@ Type one of these to simulate an event:
   stop N, start N   cut operator N's power, or start it again (you are 1)
   lose N            lose that operator for good
   lose computer     lose your own computer, and get an empty one
+  izar              schedule the Izar upgrade, for which you need a new key
 Or get a command for your second terminal:
   next              your next step
   friends           start with friends and your own stake
@@ -181,6 +182,7 @@ fn parse(line: &str) -> Input {
     };
     match line.split_whitespace().collect::<Vec<_>>().as_slice() {
         ["invite"] => Input::Event(RehearsalCommand::Invite),
+        ["izar"] => Input::Event(RehearsalCommand::ScheduleIzar),
         ["stop", number] => for_operator(number, |operator| RehearsalCommand::Stop { operator }),
         ["start", number] => for_operator(number, |operator| RehearsalCommand::Start { operator }),
         ["lose", "computer"] => Input::Event(RehearsalCommand::LoseComputer),
