@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use hearth_world::world::{Disturbance, World};
 
-use crate::{assert_safe, seeds};
+use crate::{assert_safe, maybe_across_izar, seeds};
 
 #[test]
 fn seeded_duties_continue_without_justification_and_after_a_reorg() {
@@ -29,8 +29,11 @@ fn seeded_duties_continue_without_justification_and_after_a_reorg() {
 #[test]
 fn seeded_reorg_seen_at_different_times_causes_no_conflict() {
     for seed in seeds(3) {
-        let mut world =
-            World::seeded(seed).validators(4).with_history_queries().with_blocks_every(2).start();
+        let mut world = maybe_across_izar(seed, 32)
+            .validators(4)
+            .with_history_queries()
+            .with_blocks_every(2)
+            .start();
         world.leave_empty([9, 12, 13]);
         for (slot, depth) in [(10, 2), (14, 6), (19, 1)] {
             world.reorg((slot, seed * 1_733 % 12_000), depth, (seed + slot) % 2 == 0);
@@ -66,7 +69,7 @@ fn after_a_slashing_nothing_is_signed_until_three_resume() {
 #[test]
 fn seeded_all_attest_with_one_syncing_and_one_slow_beacon_node() {
     for seed in seeds(4) {
-        let mut world = World::seeded(seed).validators(4).with_history_queries().start();
+        let mut world = maybe_across_izar(seed, 18).validators(4).with_history_queries().start();
         world.disturb(6..14, Disturbance::NoBeaconNode(BTreeSet::from([2])));
         world.disturb(6..14, Disturbance::SlowBeaconNode(BTreeSet::from([3]), 700));
         world.run_until(18);

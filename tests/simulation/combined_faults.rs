@@ -1,5 +1,5 @@
 //! Random combinations of faults: faulty leaders, lost histories, Charon nodes, sleep, wrong clocks
-//! and reorgs.
+//! and reorgs. Some runs cross Izar during the faults.
 //!
 //! More seeds: `HEARTH_SEEDS=0..10000 cargo test --release -p hearth-tests --test simulation
 //! combined_faults`.
@@ -13,7 +13,7 @@ use rand::seq::SliceRandom as _;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use crate::{BYZANTINE, assert_safe, seeds};
+use crate::{BYZANTINE, assert_safe, crosses_izar, seeds};
 
 /// Slots with faults.
 const FAULTY_SLOTS: u64 = 18;
@@ -28,10 +28,12 @@ struct Roles {
     charons: Vec<u8>,
     /// Operators that run Hearth and follow the protocol.
     hearths: Vec<u8>,
+    /// Whether the run crosses Izar, after which nobody can run Charon.
+    has_izar: bool,
 }
 
 impl Roles {
-    fn draw(rng: &mut ChaCha20Rng) -> Self {
+    fn draw(has_izar: bool, rng: &mut ChaCha20Rng) -> Self {
         let operators = if rng.random_ratio(7, 8) { 4 } else { 7 };
         let mut all: Vec<u8> = (1..=operators).collect();
         all.shuffle(rng);
@@ -44,8 +46,8 @@ impl Roles {
         };
         let bad = behaviour.and_then(|behaviour| Some((all.pop()?, behaviour)));
         let charons = [0, 0, 1, 2][rng.random_range(0..4)];
-        let hearths = all.split_off(charons);
-        Self { operators, bad, charons: all, hearths }
+        let hearths = all.split_off(if has_izar { 0 } else { charons });
+        Self { operators, bad, charons: all, hearths, has_izar }
     }
 
     fn one(&self, rng: &mut ChaCha20Rng) -> u8 {
@@ -140,7 +142,7 @@ fn forget(world: &mut World, roles: &Roles, rng: &mut ChaCha20Rng) -> bool {
                 world.forget(*number, moment, Loss::Record);
             }
         }
-        4 => {
+        4 if !roles.has_izar => {
             let left = rng.random_range(1..FAULTY_SLOTS - 6);
             world.leave_for_charon(number, left..rng.random_range(left + 1..FAULTY_SLOTS));
         }
@@ -159,12 +161,17 @@ fn forget(world: &mut World, roles: &Roles, rng: &mut ChaCha20Rng) -> bool {
 
 fn run(seed: u64) {
     let mut rng = ChaCha20Rng::seed_from_u64(seed);
-    let roles = Roles::draw(&mut rng);
+    let roles = Roles::draw(crosses_izar(seed), &mut rng);
     println!("seed {seed}: {roles:?}");
     let mut world = World::seeded(seed)
         .operators(roles.operators)
         .validators([1, 1, 1, 2, 3][rng.random_range(0..5)])
         .with_history_queries();
+    // A lost leaf record takes an epoch longer to recover from than a lost signing history.
+    let end = if roles.has_izar { ALL_SLOTS + 4 } else { ALL_SLOTS };
+    if roles.has_izar {
+        world = world.split_until(end / 4);
+    }
     if rng.random_ratio(1, 3) {
         world = world.with_blocks_every(rng.random_range(1..4));
     }
@@ -183,11 +190,11 @@ fn run(seed: u64) {
         disturb(&mut world, &roles, &mut rng);
     }
     disturb_chain(&mut world, &roles, &mut rng);
-    world.run_until(ALL_SLOTS);
+    world.run_until(end);
     assert_safe(&world);
     world.assert_all_operators_sign();
     if !roles.can_decide_invalid_values() {
-        world.assert_every_attestation_included(ALL_SLOTS - 5..=ALL_SLOTS - 2);
+        world.assert_every_attestation_included(end - 5..=end - 2);
     }
 }
 

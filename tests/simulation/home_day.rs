@@ -21,3 +21,21 @@ fn cluster_survives_a_bad_day_at_home() {
         assert!(report.lost(DutyKind::Attester) * 1_000 <= report.due(DutyKind::Attester));
     }
 }
+
+// Shows: izar-bad-day
+#[test]
+#[ignore = "takes minutes: tests/README.md has the command"]
+fn cluster_after_izar_only_loses_what_the_signers_rules_require() {
+    for seed in seeds(1) {
+        let mut world = World::at_home_after_izar(seed);
+        let report = play(&mut world);
+        println!("{report}");
+
+        report.assert_safe_and_recovered();
+        assert_safe(&world);
+        for kind in [DutyKind::Proposer, DutyKind::Payload, DutyKind::PayloadAttestation] {
+            assert_eq!(report.lost_beyond_rules(kind), 0, "{kind:?}");
+        }
+        assert!(report.lost(DutyKind::Attester) * 1_000 <= report.due(DutyKind::Attester));
+    }
+}

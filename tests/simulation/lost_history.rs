@@ -7,7 +7,7 @@ use rand::seq::SliceRandom as _;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use crate::{assert_safe, seeds};
+use crate::{IZAR_SLOT, assert_safe, crosses_izar, maybe_across_izar, seeds};
 
 /// Duty for which the attack aims at conflicting signatures.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -26,7 +26,8 @@ fn attack(seed: u64, target: Target, with_queries: bool) -> World {
     let mut all: Vec<u8> = (1..=operators).collect();
     all.shuffle(&mut rng);
     let (bad, good) = all.split_at_mut(faulty);
-    let mut world = World::seeded(seed).operators(operators);
+    let start = if crosses_izar(seed) { IZAR_SLOT } else { 0 };
+    let mut world = maybe_across_izar(seed, start + 9).operators(operators);
     for number in bad.iter() {
         world = world.duplicate(*number);
     }
@@ -36,7 +37,7 @@ fn attack(seed: u64, target: Target, with_queries: bool) -> World {
     // An operator that does not notice the loss is safe while enough others have stored its
     // signatures.
     let loss = if rng.random_bool(0.5) { Loss::Record } else { Loss::Computer };
-    for slot in (1..8).step_by(2) {
+    for slot in (start + 1..start + 8).step_by(2) {
         good.shuffle(&mut rng);
         let (signers, left_out) = good.split_at(quorum - faulty);
         let forgetful = *signers.first().expect("more are needed than may be bad");
@@ -46,7 +47,7 @@ fn attack(seed: u64, target: Target, with_queries: bool) -> World {
         };
         let first = bad.iter().chain(signers).copied().collect();
         world.disturb_within(slot, 0..turn, Disturbance::Split(first));
-        if slot == 1 || loss == Loss::Record {
+        if slot == start + 1 || loss == Loss::Record {
             world.forget(forgetful, (slot, turn), loss);
         }
         let second: BTreeSet<u8> =
@@ -54,7 +55,7 @@ fn attack(seed: u64, target: Target, with_queries: bool) -> World {
         world.disturb_within(slot, turn..24_000, Disturbance::Split(second.clone()));
         world.disturb_within(slot, turn..24_000, Disturbance::OtherHead(second));
     }
-    world.run_until(9);
+    world.run_until(start + 9);
     world
 }
 
@@ -160,7 +161,8 @@ fn seeded_restored_disk_image_leads_to_no_slashable_signature() {
     for seed in seeds(6) {
         let faulty = u8::try_from(seed % 4).expect("below four") + 1;
         let forgetful = faulty % 4 + 1;
-        let world = World::seeded(seed).validators(3).with_history_queries().with_blocks_every(2);
+        let world =
+            maybe_across_izar(seed, 36).validators(3).with_history_queries().with_blocks_every(2);
         let mut world = world.byzantine(faulty, Behaviour::LyingLeader(Lie::Any)).start();
         for slot in [9, 21] {
             world.forget(

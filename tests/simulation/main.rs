@@ -16,6 +16,8 @@ mod full_blocks;
 mod heze;
 mod hiccups;
 mod home_day;
+#[cfg(test)]
+mod izar;
 mod lost_history;
 #[cfg(test)]
 mod mixed;
@@ -27,7 +29,7 @@ use std::collections::BTreeSet;
 
 use hearth_duties::DutyEvent;
 use hearth_testkit::seeds;
-use hearth_world::world::{Behaviour, Disturbance, Lie, World};
+use hearth_world::world::{Behaviour, Builder, Disturbance, IZAR_EPOCH, Lie, World};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
@@ -42,6 +44,20 @@ const BYZANTINE: [Behaviour; 7] = [
     Behaviour::Withholder,
     Behaviour::LyingLeader(Lie::Any),
 ];
+
+/// The first slot of Izar, with four slots per epoch.
+const IZAR_SLOT: u64 = 4 * IZAR_EPOCH;
+
+/// Whether a suite's faults happen around Izar with this seed. Few do, because signing is slow.
+const fn crosses_izar(seed: u64) -> bool {
+    seed % 7 == 6
+}
+
+/// Sets up a run of `slots` slots. If it [crosses Izar](crosses_izar), its validators have splits.
+fn maybe_across_izar(seed: u64, slots: u64) -> Builder {
+    let plan = World::seeded(seed);
+    if crosses_izar(seed) { plan.split_until(slots.div_ceil(4)) } else { plan }
+}
 
 fn assert_safe(world: &World) {
     world.assert_no_slashable_pair();
@@ -348,7 +364,9 @@ fn seeded_random_faults_cause_no_conflict_and_duties_recover() {
     for seed in seeds(40) {
         let mut rng = ChaCha20Rng::seed_from_u64(seed);
         let operators = [4, 4, 4, 7][rng.random_range(0..4)];
-        let mut world = World::seeded(seed).operators(operators).validators(rng.random_range(1..4));
+        let first = if crosses_izar(seed) { IZAR_SLOT - 2 } else { 0 };
+        let world = maybe_across_izar(seed, first + 11);
+        let mut world = world.operators(operators).validators(rng.random_range(1..4));
         let bad = rng.random_bool(0.6).then(|| rng.random_range(1..=operators));
         if let Some(number) = bad {
             world = world.byzantine(number, BYZANTINE[rng.random_range(0..BYZANTINE.len())]);
@@ -357,7 +375,7 @@ fn seeded_random_faults_cause_no_conflict_and_duties_recover() {
         let mut world = world.start();
         for _ in 0..rng.random_range(1..6) {
             let from = rng.random_range(0..6);
-            let slots = from..rng.random_range(from + 1..=6);
+            let slots = first + from..first + rng.random_range(from + 1..=6);
             let other = |one: u8, by: u8| (one - 1 + by) % operators + 1;
             let one = rng.random_range(1..=operators);
             let disturbance = match rng.random_range(0..6) {
@@ -372,13 +390,13 @@ fn seeded_random_faults_cause_no_conflict_and_duties_recover() {
         }
         for _ in 0..rng.random_range(0..6) {
             let number = rng.random_range(1..=operators);
-            let slot = rng.random_range(1..6);
+            let slot = first + rng.random_range(1..6);
             let after_ms = rng.random_range(0..12_000);
             world.restart(number, slot, after_ms, rng.random_range(20..6_000));
         }
-        world.run_until(11);
+        world.run_until(first + 11);
         assert_safe(&world);
-        world.assert_every_attestation_included(8..=9);
+        world.assert_every_attestation_included(first + 8..=first + 9);
         let wrongly: Vec<_> =
             accused(&world).into_iter().filter(|number| Some(*number) != bad).collect();
         assert!(wrongly.is_empty(), "seed {seed}: {wrongly:?} are accused, but {bad:?} is faulty");

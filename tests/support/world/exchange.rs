@@ -156,12 +156,11 @@ impl Exchange {
         &self.query
     }
 
-    /// The slot of a payload that all nodes keep refusing.
-    pub(crate) fn refused_payload(&self) -> Option<Slot> {
+    /// Whether all nodes keep refusing the request.
+    pub(crate) fn is_refused(&self) -> bool {
         let mut used = self.nodes.iter().filter(|node| node.next.is_some() || node.failures > 0);
-        let is_refused = matches!(self.outcome, Outcome::Open(Some(_)))
-            && used.all(|node| node.failures >= LASTING_REFUSAL_ATTEMPTS);
-        if is_refused { payload_slot(&self.query) } else { None }
+        matches!(self.outcome, Outcome::Open(Some(_)))
+            && used.all(|node| node.failures >= LASTING_REFUSAL_ATTEMPTS)
     }
 
     /// When to call [`Self::step`] again, or `None` once the exchange is over.
@@ -282,7 +281,15 @@ impl Attempts {
     }
 }
 
-/// The slot of the payload that a request submits, if it does.
+/// The slot of the block that a request submits, if it does.
+pub(crate) const fn block_slot(query: &BeaconRequest) -> Option<Slot> {
+    match query {
+        BeaconRequest::Submit { duty, finished: SignedDuty::Block(..) } => Some(duty.slot),
+        _ => None,
+    }
+}
+
+/// The same for a payload.
 pub(crate) const fn payload_slot(query: &BeaconRequest) -> Option<Slot> {
     match query {
         BeaconRequest::Submit { duty, finished: SignedDuty::Payload(..) } => Some(duty.slot),

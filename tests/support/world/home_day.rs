@@ -11,6 +11,7 @@
 //! homes          carries messages between the operators, and requests to their beacon nodes
 //! duties         which duties are due, and when each must be on chain
 //! play           runs the day, and finds the cause of each loss
+//! signer_rules   which losses a split's rules require after Izar
 //! single_client  what a single validator client loses
 //! report         the tables
 //! ```
@@ -21,6 +22,7 @@ mod play;
 mod rates;
 mod report;
 mod schedule;
+mod signer_rules;
 mod single_client;
 
 use hearth_crypto::SecretKey;
@@ -29,6 +31,7 @@ use hearth_sim::chain::Chain;
 use hearth_types::{BlockSizes, UnixMillis};
 pub use homes::Homes;
 pub use play::play;
+pub(crate) use rates::END_EPOCH;
 pub use rates::{SLOTS_PER_EPOCH, VALIDATORS};
 pub use report::Report;
 

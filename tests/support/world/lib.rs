@@ -7,7 +7,7 @@
 //! The tests of `hearth-ssv-duties` also use [`bad_day`], [`block_source`], [`clients`],
 //! [`exchange`], [`home_day`], [`judge`], [`signed_once`] and [`status`] for an SSV committee.
 //!
-//! Invariant: nothing here uses a real clock, socket or random source.
+//! Invariant: no run depends on a real clock, socket or random source.
 
 pub mod bad_day;
 pub mod block_source;

@@ -11,25 +11,30 @@ mod drills;
 mod faults;
 mod guest;
 mod home_day;
+mod izar_requests;
+mod leaf_disk;
 mod lies;
 mod making;
 mod member;
 mod memo;
 mod memory;
 mod record;
+mod rounds;
+mod splits;
 mod story;
 mod tally;
+mod timing;
 mod tricks;
 mod verdict;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
 use beacon_node::OpenRequest;
 use clock::Clock;
 use drills::Drills;
 use faults::Faults;
-pub use faults::{Behaviour, Disturbance};
+pub use faults::{BadParts, Behaviour, Disturbance};
 use guest::SeatedGuest;
 pub use guest::{Guest, Packet, Seat};
 use hearth_crypto::{SecretKey, SlotOutcome};
@@ -50,8 +55,11 @@ use memo::Memo;
 use memory::Outside;
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;
+pub use splits::IZAR_EPOCH;
+use splits::Splits;
 pub use tally::SignedRoots;
 use tally::Tally;
+use timing::Timing;
 
 use crate::clients::{Clients, Route};
 use crate::exchange::Hiccups;
@@ -61,18 +69,10 @@ use crate::home_day::Homes;
 const SLOT_MS: u64 = 12_000;
 /// Default number of slots per epoch. It is small, so that every validator attests often.
 const SLOTS_PER_EPOCH: u64 = 4;
-/// Latency of a good network, in milliseconds.
-const GOOD_NETWORK_MS: Range<u64> = 1..30;
 /// Time from the start of a slot until a beacon node reports its block, in milliseconds.
 const BLOCK_MS: Range<u64> = 50..6_000;
-/// Response time of a beacon node on the same machine, in milliseconds.
-const BEACON_NODE_MS: Range<u64> = 2..40;
-/// Time to store a message and to sign it, in milliseconds.
-const SIGNING_MS: Range<u64> = 1..15;
-/// Time to check the signing history, in milliseconds.
-const CHECKING_MS: Range<u64> = 0..3;
-/// Time to check and combine the partial signatures of a slot, in milliseconds.
-const COMBINING_MS: Range<u64> = 2..20;
+/// The period of a 32 ETH validator's split, in slots.
+pub(crate) const USUAL_PERIOD: u32 = 1_024;
 
 /// Fee recipient of the cluster's validators.
 pub const FEE_RECIPIENT: ExecutionAddress = ExecutionAddress::new([0xfe; 20]);
@@ -136,11 +136,12 @@ enum ChainEvent {
 #[derive(Clone, Debug)]
 enum Frame {
     Consensus(Vec<u8>),
+    /// Partial signatures, or the parts that replace them after Izar.
     Partials {
         protocol: &'static str,
         bytes: Vec<u8>,
     },
-    /// A payload that its holder hands over.
+    /// A payload or a block that its holder hands over.
     Payload(Vec<u8>),
     /// The contents of a block in Charon's form, which their holder pushes.
     Contents(Vec<u8>),
@@ -224,6 +225,12 @@ pub struct World {
     homes: Option<Homes>,
     /// The validators' full keys, by index.
     secrets: Vec<SecretKey>,
+    timing: Timing,
+    splits: Splits,
+    /// When each program's signer has finished its work on splits.
+    busy_signers: BTreeMap<ProgramIndex, UnixMillis>,
+    /// What any operator has asked a beacon node or its BLS keys for, for a duty after Izar.
+    izar_requests: BTreeSet<&'static str>,
 }
 
 /// Messages between all operators, without the overhead of the network. That is some 60 bytes per
@@ -234,9 +241,9 @@ pub struct Traffic {
     pub messages: u64,
     /// Bytes of consensus messages.
     pub consensus: u64,
-    /// Bytes of messages with partial signatures.
+    /// Bytes of messages with partial signatures or parts.
     pub partials: u64,
-    /// Bytes of payloads that were handed over, pushed or requested.
+    /// Bytes of payloads and blocks that were handed over, pushed or requested.
     pub payloads: u64,
 }
 
@@ -244,6 +251,11 @@ impl World {
     /// Runs the simulation until the start of `slot`.
     pub fn run_until(&mut self, slot: u64) {
         self.run_to(self.slot_start(slot));
+    }
+
+    /// Runs the simulation until this many milliseconds after the start of `slot`.
+    pub fn run_into(&mut self, slot: u64, after_ms: u64) {
+        self.run_to(self.slot_start(slot).saturating_add(after_ms));
     }
 
     fn run_to(&mut self, end: UnixMillis) {
@@ -305,6 +317,11 @@ impl World {
         &self.reports
     }
 
+    /// What the operators have asked their beacon nodes and BLS keys for, for duties after Izar.
+    pub const fn izar_requests(&self) -> &BTreeSet<&'static str> {
+        &self.izar_requests
+    }
+
     /// Messages so far.
     pub const fn traffic(&self) -> Traffic {
         self.traffic
@@ -346,7 +363,7 @@ impl World {
             return self.handle_guest(program, event);
         }
 
-        let Some(clock) = self.clocks.get_mut(program) else { return };
+        let Some(clock) = self.clocks.get(program) else { return };
         if let Some(until) = clock.sleeps(self.now) {
             // A sleeping computer loses messages. Everything else happens when it wakes up.
             if !matches!(event, ProgramEvent::Frame { .. }) {
@@ -356,6 +373,10 @@ impl World {
         }
         let moment = clock.moment(self.now);
         let now = moment.now;
+        if matches!(event, ProgramEvent::Alarm { alarm: Alarm::SlotStart(_), .. }) {
+            self.tick(program);
+        }
+
         let Some(member) = self.members.get_mut(program) else { return };
         let outputs = match event {
             ProgramEvent::Crash => {
@@ -379,7 +400,7 @@ impl World {
             ProgramEvent::Poll { instance } => return self.poll(program, instance),
             ProgramEvent::ReadBlock(slot) => return self.read_block(program, slot),
             ProgramEvent::SetClock(ahead_ms) => return self.change_clock(program, ahead_ms),
-            ProgramEvent::Sleep(for_ms) => return clock.sleep(self.now, for_ms),
+            ProgramEvent::Sleep(for_ms) => return self.fall_asleep(program, for_ms),
             ProgramEvent::Connect(peer) => {
                 member.step(now, member.instance(), Input::Connected(peer))
             }
@@ -438,19 +459,31 @@ impl World {
         else {
             return;
         };
-        let outputs = member.start(clock.moment(self.now));
+        let moment = clock.moment(self.now);
+        let mut outputs = member.start(moment);
         let instance = member.instance();
+        if !self.splits.is_empty() {
+            outputs.extend(member.step(moment.now, instance, Input::IzarKeys(self.splits.keys())));
+        }
+
         let remembers = member.is_remembering();
         if self.reads_blocks {
             let peers: Vec<OperatorIndex> = member.peers().collect();
             peers.into_iter().for_each(|peer| self.send(program, peer, &Frame::Connected, 0));
         }
+        self.tick(program);
         if remembers {
             self.poll(program, instance);
         }
         self.perform(program, outputs);
         if instance > 0 {
             self.tell_peers(program, ProgramEvent::Connect);
+        }
+    }
+
+    fn fall_asleep(&mut self, program: ProgramIndex, for_ms: u64) {
+        if let Some(clock) = self.clocks.get_mut(program) {
+            clock.sleep(self.now, for_ms);
         }
     }
 
@@ -548,7 +581,10 @@ impl World {
                     self.send_beacon_request(program, instance, request);
                 }
                 Output::Sign(request) => {
-                    let at = self.later(SIGNING_MS);
+                    if self.chain.spec().is_izar(request.duty.slot) {
+                        self.izar_requests.insert("BLS signature");
+                    }
+                    let at = self.later(self.timing.signing.clone());
                     let Some(member) = self.members.get_mut(program) else { continue };
                     let reply: SignReply = member.sign(now, &request);
                     self.memo.sign(self.chain.spec(), operator.share(), (&request, &reply));
@@ -559,15 +595,18 @@ impl World {
                     );
                 }
                 Output::Check(request) => {
-                    let at = self.later(CHECKING_MS);
+                    let at = self.later(self.timing.checking.clone());
                     let Some(member) = self.members.get_mut(program) else { continue };
                     let Some(reply) = member.check(&request) else { continue };
                     let input = Input::Checked(reply);
                     self.schedule(at, program, ProgramEvent::Input { instance, input });
                 }
+                Output::Split(request) => self.request_split(program, instance, request),
+                Output::SendParts(parts) => self.send_parts(program, None, &parts),
+                Output::RepeatParts(to, parts) => self.send_parts(program, Some(to), &parts),
                 Output::StartInfosync(_) => {}
                 Output::Combine(Combination { duty, job }) => {
-                    let at = self.later(COMBINING_MS);
+                    let at = self.later(self.timing.combining.clone());
                     let outcome: SlotOutcome = self.memo.complete(&job, &mut self.rng);
                     for (validator, signature) in job.validators.iter().zip(&outcome.signatures) {
                         let index =
@@ -620,6 +659,10 @@ impl World {
                 }
                 Output::HandOverPayload(to, handover) => {
                     let frame = Frame::Payload(PayloadMessage::Handover(handover).encode());
+                    self.send(program, to, &frame, 0);
+                }
+                Output::HandOverBlock(to, handover) => {
+                    let frame = Frame::Payload(PayloadMessage::Block(handover).encode());
                     self.send(program, to, &frame, 0);
                 }
                 Output::PushContents { to, block } => {
@@ -725,7 +768,8 @@ impl World {
 
         let upload_ms = self.upload_ms(from, to, frame);
         let route = (number_of(from), number_of(to));
-        let delays = self.faults.travel(self.now, route, GOOD_NETWORK_MS, &mut self.rng);
+        let delays =
+            self.faults.travel(self.now, route, self.timing.network.clone(), &mut self.rng);
         delays.into_iter().map(|delay| delay + upload_ms).collect()
     }
 

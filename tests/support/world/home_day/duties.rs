@@ -1,5 +1,7 @@
 //! Which duties a slot has, and by when each must have reached the chain.
 
+use std::ops::Range;
+
 use hearth_crypto::SecretKey;
 use hearth_sim::chain::Chain;
 use hearth_types::{
@@ -37,13 +39,13 @@ pub(super) fn due_in(chain: &Chain, secrets: &[SecretKey], slot: Slot) -> Vec<Du
 
     if let Some(duty) = attester(chain, slot).and_then(|validator| chain.duty(validator, epoch)) {
         kinds.push(DutyKind::Attester);
-        let proof = sign(duty.validator_index, NonSlashableMessage::SelectionProof { slot });
-        if is_aggregator(duty.committee_length, &proof) {
+        let proof = || sign(duty.validator_index, NonSlashableMessage::SelectionProof { slot });
+        if !spec.is_izar(slot) && is_aggregator(duty.committee_length, &proof()) {
             kinds.push(DutyKind::Aggregator);
         }
     }
 
-    if chain.has_sync_duties(spec.epoch_of(slot.next())) {
+    if !spec.is_izar(slot) && chain.has_sync_duties(spec.epoch_of(slot.next())) {
         kinds.push(DutyKind::SyncMessage);
         let selection = NonSlashableMessage::SyncCommitteeSelection { slot, subcommittee_index: 0 };
         if is_sync_aggregator(&spec.preset, &sign(ValidatorIndex::new(0), selection)) {
@@ -70,8 +72,15 @@ pub(super) fn deadline(spec: &ChainSpec, Duty { slot, kind }: Duty) -> UnixMilli
         // These only reach the next proposer for certain if the aggregators have them.
         DutyKind::Attester => spec.due(Duty { slot, kind: DutyKind::Aggregator }),
         DutyKind::SyncMessage => spec.due(Duty { slot, kind: DutyKind::SyncContribution }),
+        DutyKind::ProposerPreferences => spec.slot_start(slot),
         _ => spec.slot_start(slot.next()).saturating_sub(1),
     }
+}
+
+/// The time from a duty's start to its deadline, in milliseconds since genesis.
+pub(super) fn window(spec: &ChainSpec, duty: Duty) -> Range<u64> {
+    let since_genesis = |at: UnixMillis| at.millis_since(spec.genesis_time);
+    since_genesis(spec.start(duty))..since_genesis(deadline(spec, duty))
 }
 
 /// Whether the chain has accepted a duty by now.

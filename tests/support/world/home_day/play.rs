@@ -4,13 +4,14 @@ use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 
 use hearth_duties::DutyEvent;
-use hearth_types::{ChainSpec, Duty, Slot, UnixMillis};
+use hearth_types::{Duty, Slot, UnixMillis};
 
-use super::duties::{deadline, due_in, is_on_chain};
+use super::duties::{deadline, due_in, is_on_chain, window};
 use super::homes::Hiccup;
 use super::rates::DAY;
 use super::report::{Cause, Loss, Report};
 use super::schedule::OutageKind;
+use super::signer_rules::rule_against;
 use super::{Change, HomeRunner, Homes, single_client};
 use crate::bad_day::OPERATORS;
 
@@ -45,6 +46,7 @@ pub fn play(runner: &mut impl HomeRunner) -> Report {
     let meets_outage = |duty: &&Duty| homes.schedule.unhealthy(&window(&spec, **duty)).count() > 0;
     Report {
         seed: homes.seed,
+        fork: spec.fork_at(Slot::new(DAY.start)).expect("the chain has no unknown fork"),
         due_in_outages: due.iter().filter(meets_outage).copied().collect(),
         losses: lost.into_iter().map(|duty| explain(runner, duty)).collect(),
         single_clients: single_client::find_losses(&spec, homes, &due),
@@ -74,12 +76,6 @@ fn healthy_operators_sign(runner: &impl HomeRunner, now: UnixMillis) -> bool {
     (0..OPERATORS).all(|operator| Some(operator) == unhealthy || runner.is_signing(operator))
 }
 
-/// The time from a duty's start to its deadline, in milliseconds since genesis.
-fn window(spec: &ChainSpec, duty: Duty) -> Range<u64> {
-    let since_genesis = |at: UnixMillis| at.millis_since(spec.genesis_time);
-    since_genesis(spec.start(duty))..since_genesis(deadline(spec, duty))
-}
-
 fn explain(runner: &impl HomeRunner, duty: Duty) -> Loss {
     let mut reasons = BTreeSet::new();
     for event in runner.events() {
@@ -95,7 +91,12 @@ fn explain(runner: &impl HomeRunner, duty: Duty) -> Loss {
     }
 
     let faults = list_faults(runner.homes(), &window(runner.chain().spec(), duty));
-    Loss { duty, is_late: is_on_chain(runner.chain(), duty), cause: Cause { faults, reasons } }
+    let rule = rule_against(runner.chain(), &runner.homes().schedule, duty);
+    Loss {
+        duty,
+        is_late: is_on_chain(runner.chain(), duty),
+        cause: Cause { rule, faults, reasons },
+    }
 }
 
 /// The faults at any operator in this time. Lost packets are left out, because most duties have

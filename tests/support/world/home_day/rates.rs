@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use hearth_types::BlockSizes;
+use hearth_types::{BlockSizes, ForkName};
 
 const MINUTE_MS: u64 = 60_000;
 
@@ -15,6 +15,8 @@ pub const SLOTS_PER_EPOCH: u64 = 32;
 /// The slots whose duties count. New nodes wait for two epochs before they sign, so the day begins
 /// in the fifth.
 pub(super) const DAY: Range<u64> = 4 * SLOTS_PER_EPOCH..4 * SLOTS_PER_EPOCH + 7_200;
+/// The first epoch for which no node prepares anything before the day is over.
+pub(crate) const END_EPOCH: u64 = DAY.end / SLOTS_PER_EPOCH + 2;
 /// The number of validators. Each attests in a slot of its own.
 pub const VALIDATORS: u16 = 16;
 /// This is odd, so that proposals have every leader and every position in the epoch.
@@ -68,12 +70,13 @@ pub(super) const STALL_RECOVERY_MS: u64 = 2 * SLOT_MS;
 pub(super) const START_RECOVERY_MS: u64 = STALL_RECOVERY_MS + 2 * SLOTS_PER_EPOCH * SLOT_MS;
 
 /// The assumptions, one per line.
-pub(super) fn describe() -> [String; 7] {
-    let BlockSizes { block_bytes, payload_bytes, blobs } = BlockSizes::FULL;
+pub(super) fn describe(fork: ForkName) -> [String; 7] {
+    let sizes = if fork < ForkName::Izar { BlockSizes::FULL } else { BlockSizes::FULL_IZAR };
+    let BlockSizes { block_bytes, payload_bytes, blobs } = sizes;
     let percent = |fraction: f64| fraction * 100.0;
     [
         format!(
-            "Chain: Gloas, {VALIDATORS} validators, blocks of {block_bytes} bytes with payloads of \
+            "Chain: {fork:?}, {VALIDATORS} validators, blocks of {block_bytes} bytes with payloads of \
              {payload_bytes} bytes and {blobs} blobs"
         ),
         format!(

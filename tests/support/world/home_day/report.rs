@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use hearth_sim::chain::SlashablePair;
-use hearth_types::{Duty, DutyKind, Slot};
+use hearth_types::{Duty, DutyKind, ForkName, Slot};
 
 use super::duties::KINDS;
 use super::rates;
@@ -14,6 +14,7 @@ use super::single_client::ClientLoss;
 #[derive(Debug)]
 pub struct Report {
     pub(super) seed: u64,
+    pub(super) fork: ForkName,
     pub(super) due: Vec<Duty>,
     /// The duties for which only three operators were healthy.
     pub(super) due_in_outages: Vec<Duty>,
@@ -36,6 +37,8 @@ pub(super) struct Loss {
 
 #[derive(Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Cause {
+    /// The signer's rule that requires the loss. There are none before Izar.
+    pub(super) rule: Option<&'static str>,
     /// The faults between the duty's start and its deadline. They needn't all have mattered.
     pub(super) faults: BTreeSet<&'static str>,
     /// What the nodes reported.
@@ -51,6 +54,11 @@ impl Report {
     /// How many of them weren't on chain in time.
     pub fn lost(&self, kind: DutyKind) -> usize {
         self.losses_of(kind).count()
+    }
+
+    /// How many of those were lost although the signer's rules allowed them.
+    pub fn lost_beyond_rules(&self, kind: DutyKind) -> usize {
+        self.losses_of(kind).filter(|loss| loss.cause.rule.is_none()).count()
     }
 
     /// Panics if anything slashable was signed, or if an operator needed longer to recover than the
@@ -72,7 +80,7 @@ impl Report {
         )?;
         writeln!(f, "| --- |{}", " ---: |".repeat(7))?;
 
-        for (kind, name) in KINDS {
+        for (kind, name) in KINDS.into_iter().filter(|(kind, _)| self.due(*kind) > 0) {
             let due = self.due(kind);
             let in_outages = self.due_in_outages.iter().filter(|duty| duty.kind == kind).count();
             let lost = self.lost(kind);
@@ -98,18 +106,22 @@ impl Report {
     }
 
     fn write_causes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "| Duty | Lost | Faults at the time | The nodes reported | Slots |")?;
-        writeln!(f, "| --- | ---: | --- | --- | --- |")?;
+        writeln!(
+            f,
+            "| Duty | Lost | Signer's rule | Faults at the time | The nodes reported | Slots |"
+        )?;
+        writeln!(f, "| --- | ---: | --- | --- | --- | --- |")?;
 
         for (kind, name) in KINDS {
             let mut slots_by_cause: BTreeMap<&Cause, Vec<Slot>> = BTreeMap::new();
             for loss in self.losses_of(kind) {
                 slots_by_cause.entry(&loss.cause).or_default().push(loss.duty.slot);
             }
-            for (Cause { faults, reasons }, slots) in slots_by_cause {
+            for (Cause { rule, faults, reasons }, slots) in slots_by_cause {
                 let lost = slots.len();
-                let [faults, reasons, slots] = [list(faults), list(reasons), list(slots)];
-                writeln!(f, "| {name} | {lost} | {faults} | {reasons} | {slots} |")?;
+                let [rule, faults, reasons, slots] =
+                    [list(rule), list(faults), list(reasons), list(slots)];
+                writeln!(f, "| {name} | {lost} | {rule} | {faults} | {reasons} | {slots} |")?;
             }
         }
         Ok(())
@@ -119,7 +131,7 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "Seed {}. This is a model, with these assumptions:\n", self.seed)?;
-        for assumption in rates::describe() {
+        for assumption in rates::describe(self.fork) {
             writeln!(f, "- {assumption}")?;
         }
 

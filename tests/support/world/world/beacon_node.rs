@@ -7,9 +7,13 @@ use hearth_types::Slot;
 use rand::RngExt as _;
 
 use super::faults::BeaconNode;
-use super::{BEACON_NODE_MS, ProgramEvent, ProgramIndex, World, number_of};
+use super::izar_requests::name_after_izar;
+use super::{FEE_RECIPIENT, ProgramEvent, ProgramIndex, World, number_of};
 use crate::clients::{Clients, Route};
-use crate::exchange::{Condition, Exchange, beacon_nodes, payload_slot};
+use crate::exchange::{Condition, Exchange, beacon_nodes, block_slot, payload_slot};
+
+/// How often a request to stalled beacon nodes checks whether they have recovered.
+const STALL_POLL_MS: u64 = 1_000;
 
 /// A program's request to its beacon nodes.
 #[derive(Debug)]
@@ -36,6 +40,15 @@ impl World {
         }
     }
 
+    /// Makes the blocks of all beacon nodes pay the cluster, even without preferences.
+    pub fn set_default_fee_recipients(&mut self) {
+        for number in (0..self.members.len()).map(number_of) {
+            for node in beacon_nodes(ChainView { number, ..ChainView::default() }) {
+                self.chain.set_default_fee_recipient(node, FEE_RECIPIENT);
+            }
+        }
+    }
+
     /// Begins a request to a program's beacon nodes. Its deadline is in true time.
     pub(super) fn send_beacon_request(
         &mut self,
@@ -44,10 +57,12 @@ impl World {
         request: RequestWithDeadline,
     ) {
         let spec = self.chain.spec();
+        self.izar_requests.extend(name_after_izar(spec, &request.query));
         let (exchange, latency_ms) = match &mut self.homes {
             Some(homes) => (homes.begin_request(spec, request, self.now), 0),
             None => {
-                (self.hiccups.begin(spec, request, self.now), self.rng.random_range(BEACON_NODE_MS))
+                let exchange = self.hiccups.begin(spec, request, self.now);
+                (exchange, self.rng.random_range(self.timing.beacon_node.clone()))
             }
         };
         self.step_request(program, Box::new(OpenRequest { instance, exchange, latency_ms }));
@@ -55,13 +70,21 @@ impl World {
 
     /// Makes a request's attempts that are due, and schedules its response or its next step.
     pub(super) fn step_request(&mut self, program: ProgramIndex, mut request: Box<OpenRequest>) {
-        let BeaconNode { number, other_head, old_history, refuses, refuses_payloads, slower_ms } =
-            self.faults.beacon_node(self.now, number_of(program));
+        let node = self.faults.beacon_node(self.now, number_of(program));
+        let BeaconNode { number, other_head, old_history, slower_ms, .. } = node;
+        let block = block_slot(request.exchange.query());
+        let payload = payload_slot(request.exchange.query());
+        if node.stalls_blocks && block.is_some() {
+            let later = self.now.saturating_add(STALL_POLL_MS);
+            return self.schedule(later, program, ProgramEvent::Request(request));
+        }
+
         let clients = self.clients_of(program);
         let view = ChainView { number, other_head, old_history, branch: clients.beacon_branch };
         let route = Route::for_request(request.exchange.query());
-        let is_payload = payload_slot(request.exchange.query()).is_some();
-        let refuses = refuses || (refuses_payloads && is_payload);
+        let refuses = node.refuses
+            || (node.refuses_payloads && payload.is_some())
+            || (node.refuses_blocks && block.is_some());
         let delay_ms = if refuses { None } else { clients.delay_ms(route) };
         let condition = Condition { view, delay_ms: delay_ms.map(|ms| ms + slower_ms) };
 
@@ -76,8 +99,10 @@ impl World {
             let event = ProgramEvent::Input { instance: request.instance, input };
             self.schedule(now.saturating_add(request.latency_ms), program, event);
         }
-        if let Some(slot) = request.exchange.refused_payload() {
-            let input = Input::PayloadRefused(slot);
+        if request.exchange.is_refused()
+            && let Some(input) =
+                payload.map(Input::PayloadRefused).or(block.map(Input::BlockRefused))
+        {
             self.schedule(now, program, ProgramEvent::Input { instance: request.instance, input });
         }
         if let Some(at) = request.exchange.next_step() {

@@ -37,6 +37,10 @@ pub enum Disturbance {
     SlowBeaconNode(BTreeSet<u8>, u64),
     /// The beacon nodes of these programs build blocks, but refuse to publish a payload.
     RefusedPayloads(BTreeSet<u8>),
+    /// The beacon nodes of these programs build blocks, but refuse to publish them.
+    RefusedBlocks(BTreeSet<u8>),
+    /// The same, but they neither publish a block nor respond.
+    StalledBlocks(BTreeSet<u8>),
     /// These programs all use the beacon nodes of the first of them.
     SharedBeaconNode(BTreeSet<u8>),
 }
@@ -58,6 +62,8 @@ pub enum Behaviour {
     DoubleSigner,
     /// Sends its partial signatures to all operators except one.
     Withholder,
+    /// Follows the protocol, except for the parts that it sends after Izar.
+    BadParts(BadParts),
     /// Runs several programs with the same keys.
     Duplicate,
     /// Follows the protocol with Charon 1 instead of Hearth. It prepares every proposal without a
@@ -68,6 +74,19 @@ pub enum Behaviour {
     /// decision on one, it withholds its votes from one operator. It sends them once that operator
     /// has accepted the proof as something that it may have signed.
     LyingLeader(Lie),
+}
+
+/// What's wrong with an operator's parts, in both rounds.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum BadParts {
+    /// They have the right length, and other bytes for each peer.
+    Wrong,
+    /// It sends none.
+    Missing,
+    /// They're up to 20 seconds late.
+    Late,
+    /// Each peer gets the right and wrong ones, in any order.
+    TwoFaced,
 }
 
 impl Behaviour {
@@ -91,6 +110,8 @@ pub(super) struct BeaconNode {
     pub(super) old_history: bool,
     pub(super) refuses: bool,
     pub(super) refuses_payloads: bool,
+    pub(super) refuses_blocks: bool,
+    pub(super) stalls_blocks: bool,
     pub(super) slower_ms: u64,
 }
 
@@ -123,6 +144,8 @@ impl Faults {
                 Disturbance::RefusedPayloads(side) => {
                     node.refuses_payloads |= side.contains(&number)
                 }
+                Disturbance::RefusedBlocks(side) => node.refuses_blocks |= side.contains(&number),
+                Disturbance::StalledBlocks(side) => node.stalls_blocks |= side.contains(&number),
                 Disturbance::SharedBeaconNode(side) if side.contains(&number) => {
                     node.number = side.first().copied().unwrap_or(number)
                 }
@@ -167,6 +190,8 @@ impl Faults {
                 | Disturbance::NoBeaconNode(_)
                 | Disturbance::SlowBeaconNode(..)
                 | Disturbance::RefusedPayloads(_)
+                | Disturbance::RefusedBlocks(_)
+                | Disturbance::StalledBlocks(_)
                 | Disturbance::SharedBeaconNode(_) => {}
                 Disturbance::OneWay(deaf_from, deaf_to) => {
                     if (from, to) == (*deaf_from, *deaf_to) {

@@ -6,23 +6,31 @@ use hearth_sim::chain::Chain;
 use hearth_slashing::SigningReadiness;
 use hearth_types::{OperatorIndex, UnixMillis};
 
-use super::{Member, ProgramEvent, ProgramIndex, World, number_of};
+use super::{Builder, Member, ProgramEvent, ProgramIndex, World, number_of};
 use crate::bad_day::OPERATORS;
 use crate::home_day::{
-    Change, HomeRunner, Homes, SLOTS_PER_EPOCH, VALIDATORS, assign_duties, failing_clients,
+    Change, END_EPOCH, HomeRunner, Homes, SLOTS_PER_EPOCH, VALIDATORS, assign_duties,
+    failing_clients,
 };
 
 impl World {
     /// A cluster of four in the homes of a seed.
     pub fn at_home(seed: u64) -> Self {
-        let mut plan = Self::seeded(seed)
-            .validators(VALIDATORS)
-            .slots_per_epoch(SLOTS_PER_EPOCH)
-            .with_history_queries();
+        Self::in_homes(Self::seeded(seed))
+    }
+
+    /// The same after Izar, with as many signatures in each block as the chain allows.
+    pub fn at_home_after_izar(seed: u64) -> Self {
+        Self::in_homes(Self::seeded(seed).split_until(END_EPOCH).izar_signatures(576))
+    }
+
+    fn in_homes(plan: Builder) -> Self {
+        let mut plan =
+            plan.validators(VALIDATORS).slots_per_epoch(SLOTS_PER_EPOCH).with_history_queries();
         plan.assign_duties = assign_duties;
 
         let mut world = plan.start();
-        world.homes = Some(Homes::seeded(seed, world.chain.spec().genesis_time));
+        world.homes = Some(Homes::seeded(world.seed, world.chain.spec().genesis_time));
         world
     }
 

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use hearth_obol_duties::{AgreedAttestation, AgreedValue, Cluster};
-use hearth_types::{BlockHeader, ChainSpec, Proposal, Root, ValidatorPubkey};
+use hearth_types::{
+    BlockHeader, ChainSpec, ExecutionAddress, Proposal, RandaoReveal, Root, ValidatorPubkey,
+};
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;
 
@@ -22,7 +24,15 @@ pub enum Lie {
     ForeignValidator,
     /// A block in its short form that pays the leader. Only from Gloas on.
     FeeRecipient,
-    /// A random one of these each time, and sometimes none.
+    /// The right attestation, but not for the first of several validators.
+    OmittedValidator,
+    /// A valid block that isn't in its short form. Only from Izar on.
+    WholeBlock,
+    /// A block with another RANDAO reveal. Only from Izar on.
+    Reveal,
+    /// Preferences that pay the leader. Only from Izar on.
+    Preferences,
+    /// A random one of the first five each time, and sometimes none.
     Any,
 }
 
@@ -32,6 +42,7 @@ impl Lie {
         self,
         (spec, cluster): (&ChainSpec, &Cluster),
         honest: AgreedValue,
+        reveal: Option<&RandaoReveal>,
         rng: &mut ChaCha20Rng,
     ) -> Option<AgreedValue> {
         let lie = match self {
@@ -68,7 +79,8 @@ impl Lie {
                     Self::ForeignValidator => {
                         votes.insert(UNKNOWN_VALIDATOR, example);
                     }
-                    Self::FeeRecipient | Self::Any => return None,
+                    Self::OmittedValidator if votes.len() > 1 => _ = votes.pop_first(),
+                    _ => return None,
                 }
                 Some(AgreedValue::Attestations(votes))
             }
@@ -77,9 +89,21 @@ impl Lie {
             }
             AgreedValue::Block(validator, proposal) if lie == Self::FeeRecipient => {
                 // The block stays the same, because only its envelope names the recipient.
-                let leader = hearth_types::ExecutionAddress::new([0xba; 20]);
-                let stolen = Proposal::minimal_gloas(spec, &proposal.header, leader).ok()?;
+                let stolen = whole_block(spec, &proposal.header, LEADERS_ADDRESS, reveal)?;
                 Some(AgreedValue::Block(validator, Arc::new(stolen.shortened(&spec.preset)?)))
+            }
+            AgreedValue::Block(validator, proposal) if lie == Self::WholeBlock => {
+                let whole =
+                    whole_block(spec, &proposal.header, proposal.fee_recipient, Some(reveal?))?;
+                Some(AgreedValue::Block(validator, Arc::new(whole)))
+            }
+            AgreedValue::Block(validator, proposal) if lie == Self::Reveal && reveal.is_some() => {
+                let other = whole_block(spec, &proposal.header, proposal.fee_recipient, None)?;
+                Some(AgreedValue::Block(validator, Arc::new(other.shortened(&spec.preset)?)))
+            }
+            AgreedValue::Preferences(validator, mut preferences) if lie == Self::Preferences => {
+                preferences.fee_recipient = LEADERS_ADDRESS;
+                Some(AgreedValue::Preferences(validator, preferences))
             }
             AgreedValue::Block(validator, proposal) if lie == Self::NextSlot => {
                 let Proposal { header, fork, fee_recipient, .. } = *proposal;
@@ -115,6 +139,20 @@ impl Lie {
         }
     }
 }
+
+/// A minimal block with its envelope. Its reveal is all zeros unless one is given.
+fn whole_block(
+    spec: &ChainSpec,
+    header: &BlockHeader,
+    fee_recipient: ExecutionAddress,
+    reveal: Option<&RandaoReveal>,
+) -> Option<Proposal> {
+    let minimal = Proposal::minimal_gloas(spec, header, fee_recipient).ok()?;
+    let Some(reveal) = reveal else { return Some(minimal) };
+    minimal.with_randao_reveal(spec, reveal).ok()
+}
+
+const LEADERS_ADDRESS: ExecutionAddress = ExecutionAddress::new([0xba; 20]);
 
 /// Validator that belongs to no cluster here.
 const UNKNOWN_VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([0x99; 48]);

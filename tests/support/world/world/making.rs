@@ -13,6 +13,8 @@ use hearth_types::{
     BlockSizes, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root,
     ScheduledFork, Slot, Threshold, UnixMillis, ValidatorPubkey,
 };
+use hearth_xmss::split::SplitContext;
+use hearth_xmss::testing::context;
 use rand::SeedableRng;
 use rand_chacha::ChaCha20Rng;
 
@@ -21,8 +23,10 @@ use super::drills::Drills;
 use super::faults::{Behaviour, Faults};
 use super::member::{Member, MemberConfig};
 use super::memo::Memo;
+use super::splits::{IZAR_EPOCH, SplitPlan, Splits};
 use super::tally::Tally;
-use super::{FEE_RECIPIENT, ProgramEvent, SLOT_MS, SLOTS_PER_EPOCH, Traffic, World};
+use super::timing::Timing;
+use super::{FEE_RECIPIENT, ProgramEvent, SLOT_MS, SLOTS_PER_EPOCH, Traffic, USUAL_PERIOD, World};
 use crate::exchange::Hiccups;
 
 /// Setup of a simulation. See [`World::seeded`].
@@ -36,6 +40,11 @@ pub struct Builder {
     successors: Vec<(u8, u64)>,
     fork: ForkName,
     heze: Option<Epoch>,
+    has_izar: bool,
+    /// The epoch in which each split stops signing.
+    split_ends: Vec<u64>,
+    izar_signatures: Option<usize>,
+    timing: Timing,
     outdates_draft: bool,
     slots_per_epoch: u64,
     remembering: bool,
@@ -89,7 +98,37 @@ impl Builder {
         self
     }
 
-    /// Gives Heze's blocks a layout that differs from Hearth's draft.
+    /// Schedules Izar for [`IZAR_EPOCH`].
+    #[must_use]
+    pub const fn with_izar(mut self) -> Self {
+        self.has_izar = true;
+        self
+    }
+
+    /// Schedules Izar, and gives each validator a split that signs until this epoch begins. It
+    /// takes over from the previous call's split, or else at the fork.
+    #[must_use]
+    pub fn split_until(mut self, epoch: u64) -> Self {
+        self.split_ends.push(epoch);
+        self.with_izar()
+    }
+
+    /// Fills Izar's blocks with this many signatures.
+    #[must_use]
+    pub const fn izar_signatures(mut self, count: usize) -> Self {
+        self.izar_signatures = Some(count);
+        self
+    }
+
+    /// Gives each step the median time of a real node. Beacon nodes have no hiccups, and the
+    /// network only has the delay of its disturbances.
+    #[must_use]
+    pub const fn with_measured_timing(mut self) -> Self {
+        self.timing = Timing::MEASURED;
+        self
+    }
+
+    /// Gives the blocks of Heze and Izar a layout that differs from Hearth's drafts.
     #[must_use]
     pub const fn with_outdated_draft(mut self) -> Self {
         self.outdates_draft = true;
@@ -211,6 +250,20 @@ impl Builder {
         World::new(&self)
     }
 
+    fn splits(&self, threshold: Threshold, spec: &ChainSpec) -> SplitPlan<'_> {
+        // These options assign duties far more often than a public chain does.
+        let is_busy = self.all_duties || self.blocks.is_some() || self.has_payload_committee;
+        SplitPlan {
+            seed: self.seed,
+            context: SplitContext {
+                genesis_validators_root: spec.genesis_validators_root,
+                ..context(self.operators, threshold.count() as u8)
+            },
+            ends: &self.split_ends,
+            period: if is_busy { 1 } else { USUAL_PERIOD },
+        }
+    }
+
     /// Operator, behavior and first slot of each program: operators in their order, duplicate
     /// instances, successors.
     fn programs(&self) -> Vec<(OperatorIndex, Behaviour, u64)> {
@@ -246,6 +299,10 @@ impl World {
             successors: Vec::new(),
             fork: ForkName::Gloas,
             heze: None,
+            has_izar: false,
+            split_ends: Vec::new(),
+            izar_signatures: None,
+            timing: Timing::VARIED,
             outdates_draft: false,
             slots_per_epoch: SLOTS_PER_EPOCH,
             remembering: false,
@@ -266,7 +323,7 @@ impl World {
     fn new(plan: &Builder) -> Self {
         let mut rng = ChaCha20Rng::seed_from_u64(plan.seed);
         let threshold = Threshold::default_for(plan.operators);
-        let spec = spec(plan.fork, plan.heze, plan.slots_per_epoch);
+        let spec = spec(plan);
         let mut validators = BTreeMap::new();
         let mut shares: Vec<Vec<(ValidatorPubkey, SecretKey)>> =
             (0..plan.operators).map(|_| Vec::new()).collect();
@@ -295,6 +352,11 @@ impl World {
         let chain = if plan.outdates_draft { chain.with_outdated_draft() } else { chain };
         let chain = if plan.has_payload_committee { chain.with_payload_committee() } else { chain };
         let chain = if let Some(source) = plan.bids { chain.with_bids(source) } else { chain };
+        let mut chain = match plan.izar_signatures {
+            Some(count) => chain.with_izar_signatures(count),
+            None => chain,
+        };
+        let splits = Splits::deal(&plan.splits(threshold, chain.spec()), &mut chain);
         let spec = chain.spec().clone();
         let keys: Vec<NodeKey> = (0..plan.operators).map(|_| NodeKey::generate(&mut rng)).collect();
         let codec = ConsensusCodec::new(keys.iter().map(NodeKey::public).collect());
@@ -331,6 +393,10 @@ impl World {
         let bad =
             programs.iter().filter(|(_, behaviour, _)| !behaviour.is_honest()).map(|(me, ..)| *me);
         let bad: BTreeSet<OperatorIndex> = bad.collect();
+        let mut hiccups = Hiccups::seeded(plan.seed);
+        if plan.timing == Timing::MEASURED {
+            hiccups.disable();
+        }
         let mut world = Self {
             seed: plan.seed,
             rng,
@@ -340,7 +406,7 @@ impl World {
             memo: Memo::default(),
             chain,
             faults: Faults::default(),
-            hiccups: Hiccups::seeded(plan.seed),
+            hiccups,
             clients: BTreeMap::new(),
             queue: BTreeMap::new(),
             queued: 0,
@@ -356,6 +422,10 @@ impl World {
             },
             homes: None,
             secrets,
+            timing: plan.timing.clone(),
+            splits,
+            busy_signers: BTreeMap::new(),
+            izar_requests: BTreeSet::new(),
             members,
             guests: BTreeMap::new(),
         };
@@ -366,7 +436,7 @@ impl World {
     }
 }
 
-fn spec(fork: ForkName, heze: Option<Epoch>, slots_per_epoch: u64) -> ChainSpec {
+fn spec(&Builder { fork, heze, has_izar, slots_per_epoch, .. }: &Builder) -> ChainSpec {
     let version = ForkVersion::new([6, 0, 0, 1]);
     // Requests to builders always use the first fork version, and exits that of Capella.
     let forks = [
@@ -375,9 +445,12 @@ fn spec(fork: ForkName, heze: Option<Epoch>, slots_per_epoch: u64) -> ChainSpec 
         (fork, version),
     ];
     let forks = forks.map(|(name, version)| ScheduledFork { name, epoch: Epoch::new(0), version });
-    let version = ForkVersion::new([8, 0, 0, 1]);
-    let heze = heze.map(|epoch| ScheduledFork { name: ForkName::Heze, epoch, version });
-    let forks = ForkSchedule::new(forks.into_iter().chain(heze).collect(), Epoch::FAR_FUTURE)
+    let izar = if has_izar { Some(Epoch::new(IZAR_EPOCH)) } else { None };
+    let later = [(ForkName::Heze, heze, 8), (ForkName::Izar, izar, 9)].into_iter();
+    let later = later.filter_map(|(name, epoch, number)| {
+        Some(ScheduledFork { name, epoch: epoch?, version: ForkVersion::new([number, 0, 0, 1]) })
+    });
+    let forks = ForkSchedule::new(forks.into_iter().chain(later).collect(), Epoch::FAR_FUTURE)
         .expect("the forks are in order");
     let genesis = UnixMillis::new(1_800_000_000_000);
     ChainSpec::new(genesis, Root::new([7; 32]), SLOT_MS, slots_per_epoch, forks)

@@ -1,5 +1,7 @@
 //! Program of one operator: its workflow, the data that survives a power cut, and its behavior.
 
+mod splits;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -9,11 +11,13 @@ use hearth_duties::{
     BeaconResponse, DutyEvent, LeaderMismatchPolicy, NoSignature, ProposalTerms, Round, Signable,
 };
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId};
+use hearth_obol::wire::parts::{self, PARTS_PROTOCOL, PartsRejection};
 use hearth_obol::wire::payload_exchange::PayloadMessage;
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, contents, partial};
 use hearth_obol_duties::{
     CheckReply, CheckRequest, Cluster, ConsensusDraft, ConsensusGuard, ConsensusMessage, Digest,
-    Input, Output, PartialSet, PeerClients, PeerSignature, SignReply, SignRequest, Workflow,
+    Input, Output, PartialSet, PeerClients, PeerSignature, SignReply, SignRequest, SplitRequest,
+    SplitStep, Workflow,
 };
 use hearth_obol_node::peer_history::{HistoryVerifier, answer_history_query, proofs_to_store};
 use hearth_obol_node::signing_gate::{ClockReading, SigningGateScheduler};
@@ -37,6 +41,8 @@ use crate::signed_once::SignedOnce;
 /// with its key.
 const QUIET_EPOCHS: u64 = 2;
 const QUIET_MS: u64 = 900_000;
+
+const HELD_BACK: &str = "incomplete signing history or duplicate instance";
 
 /// Subject and content of a vote.
 type Subject = (Duty, MessageKind, Round);
@@ -222,14 +228,16 @@ impl Member {
     pub(super) fn forget(&mut self, loss: Loss, earlier: UnixMillis) {
         self.crash();
         self.forgotten = true;
-        let (record, mark) = match loss {
+        let (mut record, mark) = match loss {
             Loss::Record | Loss::Computer => self.record.as_of(UnixMillis::default()),
             Loss::Folder(_) | Loss::Machine(_) => self.record.as_of(earlier),
         };
-        self.record = record;
         if matches!(loss, Loss::Computer | Loss::Machine(_)) {
             self.memory.mark = mark;
+        } else {
+            record.leaves.take_counter_of(&mut self.record.leaves);
         }
+        self.record = record;
     }
 
     /// Stops Hearth, and continues with Charon and a copy of the signing history. Hearth's folder
@@ -335,6 +343,12 @@ impl Member {
                 }
                 Err(rejection) => rejected(rejection.to_string()),
             },
+            Frame::Partials { protocol: PARTS_PROTOCOL, bytes } => match parts::decode(bytes, gate)
+            {
+                Ok(parts) => self.step(now, self.instance, Input::Parts { from, parts }),
+                Err(PartsRejection::OutsideWindow(_)) => Vec::new(),
+                Err(rejection) => rejected(rejection.to_string()),
+            },
             Frame::Partials { bytes, .. } => match partial::decode(bytes, &self.cluster, gate) {
                 Ok(set) => self.step(now, self.instance, Input::Partials { from, set }),
                 Err(rejection) => rejected(rejection.to_string()),
@@ -342,6 +356,9 @@ impl Member {
             Frame::Payload(bytes) => match PayloadMessage::decode(bytes) {
                 Ok(PayloadMessage::Handover(handover)) => {
                     self.step(now, self.instance, Input::PayloadHandedOver { from, handover })
+                }
+                Ok(PayloadMessage::Block(handover)) => {
+                    self.step(now, self.instance, Input::BlockHandedOver { from, handover })
                 }
                 _ => rejected("not a payload".to_owned()),
             },
@@ -390,8 +407,9 @@ impl Member {
     fn detect_duplicate(&mut self, now: UnixMillis, message: &ConsensusMessage) {
         let me = self.cluster.me;
         // Without its old data, a program cannot recognize its own messages.
-        let duplicate =
-            self.is_honest() && !self.forgotten && self.guard.shows_duplicate_key(me, message);
+        let duplicate = self.is_honest()
+            && !self.forgotten
+            && self.guard.shows_duplicate_key(&self.spec, me, message);
         assert!(
             !duplicate || !self.alone,
             "{me} takes its own message for one of a duplicate instance: {message:?}"
@@ -436,18 +454,20 @@ impl Member {
         self.detector.is_some_and(|detector| detector.signs_nothing_until(now).is_some())
     }
 
+    /// Whether it doesn't ask its signer for a duty.
+    fn holds_back(&self, now: UnixMillis, duty: Duty) -> bool {
+        let is_gated =
+            duty.kind.can_be_slashed() && !self.memory.may_sign(self.spec.epoch_of(duty.slot));
+        is_gated || self.waits_for_duplicate(now)
+    }
+
     pub(super) fn sign(&mut self, now: UnixMillis, request: &SignRequest) -> SignReply {
         if matches!(self.behaviour, Behaviour::LyingLeader(_)) {
             return self.sign_everything(now, request);
         }
-        let waits = request.duty.kind.can_be_slashed()
-            && !self.memory.may_sign(self.spec.epoch_of(request.duty.slot));
-        if waits || self.waits_for_duplicate(now) {
+        if self.holds_back(now, request.duty) {
             let refused = |(validator, _): &(ValidatorPubkey, Signable)| {
-                (
-                    *validator,
-                    Err(NoSignature::held_back("incomplete signing history or duplicate instance")),
-                )
+                (*validator, Err(NoSignature::held_back(HELD_BACK)))
             };
             return SignReply {
                 duty: request.duty,
@@ -637,7 +657,7 @@ impl Member {
         if prepared && self.behaviour.supports_everything() {
             return None; // The first one counts.
         }
-        let checked = self.guard.check(draft.clone()).ok()?;
+        let checked = self.guard.check(&self.spec, draft.clone()).ok()?;
         if vote.kind != MessageKind::Decided {
             self.sent_votes.entry(subject).or_default().insert(content);
         }
@@ -647,7 +667,7 @@ impl Member {
             Behaviour::Mute => Vec::new(),
             Behaviour::Equivocator => {
                 let other = Tricks::conflicting_proposal((&self.spec, self.protocol), &draft);
-                let other = other.and_then(|other| self.guard.check(other).ok());
+                let other = other.and_then(|other| self.guard.check(&self.spec, other).ok());
                 let other = other.and_then(|other| self.consensus.encode(&other, &self.key).ok());
                 let other = other.map_or_else(|| bytes.clone(), |(other, _)| other);
                 peers
@@ -690,13 +710,14 @@ impl Member {
             _ => {}
         }
         let Some(frame) = self.partials_frame(&set) else { return Vec::new() };
-        // It leaves out the operator after it.
-        let left_out = |to: &OperatorIndex| {
-            self.behaviour == Behaviour::Withholder
-                && to.position()
-                    == (self.cluster.me.position() + 1) % usize::from(self.cluster.operators)
-        };
-        self.cluster.peers().filter(|to| !left_out(to)).map(|to| (to, frame.clone())).collect()
+        let peers = self.cluster.peers().filter(|to| !self.withholds_from(*to));
+        peers.map(|to| (to, frame.clone())).collect()
+    }
+
+    /// A withholder leaves out the operator after it.
+    fn withholds_from(&self, peer: OperatorIndex) -> bool {
+        let next = (self.cluster.me.position() + 1) % usize::from(self.cluster.operators);
+        self.behaviour == Behaviour::Withholder && peer.position() == next
     }
 
     fn partials_frame(&self, set: &PartialSet) -> Option<Frame> {
@@ -719,8 +740,12 @@ impl Member {
             {
                 task.rules.see_decision(self.spec.epoch_of(duty.slot));
             }
-            if let Output::Sign(SignRequest { duty, decision_proof: Some(certificate), .. }) =
-                output
+            if let Output::Sign(SignRequest { duty, decision_proof: Some(certificate), .. })
+            | Output::Split(SplitRequest {
+                duty,
+                step: SplitStep::FirstRound(_, Some(certificate)),
+                ..
+            }) = output
             {
                 if duty.kind == DutyKind::Attester {
                     self.decisions.push((*duty, certificate.value.digest));

@@ -104,6 +104,9 @@ impl Memory {
             task.end_query(peer, None);
         }
         let has_jumped = task.poll(moment, true_time);
+        if let Some((mark, epoch)) = self.mark.as_mut().zip(task.take_epoch_in_use()) {
+            mark.used_until = epoch;
+        }
         if let Some((update, agreed)) = task.begin_fence_write() {
             agreed
                 .into_iter()

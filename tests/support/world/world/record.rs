@@ -1,18 +1,25 @@
-//! Disk of one operator, with the signing history of its key shares. It can return to an earlier
-//! state.
+//! Disk of one operator, with the signing history of its key shares and its leaf record. It can
+//! return to an earlier state.
+
+use std::sync::Arc;
 
 use hearth_crypto::SecretKey;
 use hearth_duties::Signable;
 use hearth_obol_duties::{CheckReply, CheckRequest, SignReply, SignRequest};
 use hearth_obol_node::{check_request, sign_request};
 use hearth_signer::{Keyring, Signer};
+use hearth_slashing::leaves::{LeafRefusal, SplitTask};
 use hearth_slashing::{
-    Agreements, EpochStart, FenceUpdate, OpenedHistory, RollbackMarker, SigningHistory, SlashingDb,
+    Agreements, EpochStart, FenceUpdate, Gap, HistoryGap, OpenedHistory, RollbackMarker,
+    SigningHistory, SlashingDb, StoredGap,
 };
 use hearth_types::{
-    BlockHeader, ChainSpec, Duty, Epoch, ShareIndex, SignatureBytes, SigningRoot, UnixMillis,
-    ValidatorPubkey,
+    BlockHeader, ChainSpec, Duty, Epoch, IzarDuty, ShareIndex, SignatureBytes, SigningRoot, Slot,
+    UnixMillis, ValidatorPubkey,
 };
+
+use super::leaf_disk::LeafDisk;
+use super::splits::Split;
 
 const WRITABLE: &str = "memory is always writable";
 
@@ -20,6 +27,7 @@ const WRITABLE: &str = "memory is always writable";
 #[derive(Debug)]
 pub(super) struct Record {
     signer: Signer,
+    pub(super) leaves: LeafDisk,
     shares: Vec<(ValidatorPubkey, SecretKey)>,
     spec: ChainSpec,
     /// All entries with their time. Earlier copies of the disk are created from them.
@@ -34,6 +42,8 @@ enum Entry {
     Recovered(Vec<SigningHistory>, Epoch),
     Closed(Agreements),
     Fenced(FenceUpdate),
+    Ticked(Option<Slot>),
+    Permitted(Arc<Split>, Box<IzarDuty>),
 }
 
 impl Record {
@@ -46,6 +56,7 @@ impl Record {
             .expect("memory is always available");
         Self {
             signer: Signer::new(Keyring::new(shares.iter().map(copy)), record),
+            leaves: LeafDisk::default(),
             shares: shares.iter().map(copy).collect(),
             spec: spec.clone(),
             written: Vec::new(),
@@ -58,24 +69,18 @@ impl Record {
         let mut copy = Self::new(&self.spec, &self.shares);
         let mut mark = None;
         for (at, entry) in self.written.iter().filter(|(at, _)| *at < moment).cloned() {
-            let record = copy.signer.history();
-            match &entry {
+            match entry {
                 Entry::Opened(epoch) => {
-                    mark = Some(record.open_history(mark.as_ref(), *epoch).expect(WRITABLE).mark);
+                    mark = Some(copy.open_history(at, mark.as_ref(), epoch).mark)
                 }
-                Entry::Signed(request) => {
-                    let _signed_before = sign_request(&mut copy.signer, &self.spec, request);
-                }
-                Entry::Seen(duty, proofs) => {
-                    record.store_peer_signatures(*duty, proofs).expect(WRITABLE)
-                }
-                Entry::Recovered(signed, now) => {
-                    let _forgotten = record.recover_signatures(signed, *now).expect(WRITABLE);
-                }
-                Entry::Closed(agreed) => record.import_agreements(agreed).expect(WRITABLE),
-                Entry::Fenced(update) => copy.store_fence(*update),
+                Entry::Signed(request) => _ = copy.sign(at, &request),
+                Entry::Seen(duty, proofs) => copy.store_peer_signatures(at, duty, proofs),
+                Entry::Recovered(signed, epoch) => _ = copy.recover_signatures(at, signed, epoch),
+                Entry::Closed(agreed) => copy.close(at, agreed),
+                Entry::Fenced(update) => copy.raise_fence(at, update),
+                Entry::Ticked(head) => copy.tick(at, head),
+                Entry::Permitted(split, duty) => _ = copy.permit(at, &split, &duty),
             }
-            copy.written.push((at, entry));
         }
         if let Some(mark) = &mut mark {
             mark.signed = copy.signer.history().newest_target();
@@ -99,7 +104,31 @@ impl Record {
         epoch: Epoch,
     ) -> OpenedHistory {
         self.written.push((now, Entry::Opened(epoch)));
-        self.db().open_history(mark, epoch).expect(WRITABLE)
+        let history = self.db().open_history(mark, epoch).expect(WRITABLE);
+        self.leaves.close();
+        if let Some(StoredGap::Open(Gap { reason: HistoryGap::Forgotten, .. })) = history.gap {
+            self.leaves.mark_stale();
+        }
+        history
+    }
+
+    pub(super) fn tick(&mut self, now: UnixMillis, head: Option<Slot>) {
+        self.written.push((now, Entry::Ticked(head)));
+        self.leaves.record().tick(&self.spec, now, head).expect(WRITABLE);
+    }
+
+    /// Records a duty's leaf and message, for either round.
+    pub(super) fn permit(
+        &mut self,
+        now: UnixMillis,
+        split: &Arc<Split>,
+        duty: &IzarDuty,
+    ) -> Result<(), LeafRefusal> {
+        let duty = Box::new(duty.clone());
+        self.written.push((now, Entry::Permitted(split.clone(), duty.clone())));
+        let task = SplitTask::Duty(self.spec.izar().expect("it has a split"), duty);
+        let history = self.signer.history();
+        self.leaves.record().permit(history, &self.spec, &split.description, &task, now).map(drop)
     }
 
     pub(super) fn sign(&mut self, now: UnixMillis, request: &SignRequest) -> SignReply {
@@ -144,6 +173,9 @@ impl Record {
     ) -> Option<Epoch> {
         let forgotten = self.db().recover_signatures(&signed, epoch).expect(WRITABLE);
         self.written.push((now, Entry::Recovered(signed, epoch)));
+        if forgotten.is_some() {
+            self.leaves.mark_stale();
+        }
         forgotten
     }
 
@@ -153,11 +185,7 @@ impl Record {
     }
 
     pub(super) fn raise_fence(&mut self, now: UnixMillis, update: FenceUpdate) {
-        self.store_fence(update);
         self.written.push((now, Entry::Fenced(update)));
-    }
-
-    fn store_fence(&mut self, update: FenceUpdate) {
         let validators: Vec<ValidatorPubkey> =
             self.shares.iter().map(|(validator, _)| *validator).collect();
         let start = EpochStart::new(&self.spec, update.fence.epoch);

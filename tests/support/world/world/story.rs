@@ -38,6 +38,14 @@ impl World {
         }
     }
 
+    /// An operator (from 1) tells the others that it runs Charon. Call it before the simulation runs.
+    pub fn claim_other_client(&mut self, number: u8) {
+        let operator = self.member(number).me();
+        for member in self.members.iter_mut().filter(|member| member.me() != operator) {
+            member.learn_of_other_client(operator);
+        }
+    }
+
     /// Kills an operator within a slot, and starts it shortly after.
     pub fn restart(&mut self, number: u8, slot: u64, after_ms: u64, away_ms: u64) {
         let Some(program) = program_index(number) else { return };

@@ -1,17 +1,32 @@
-//! Partial signatures that the programs have sent. The judge gets each of them.
+//! Partial signatures and parts that the programs have sent. The judge gets each of them, and the
+//! oracle of each leanXMSS key gets its parts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::DutyMessage;
 use hearth_obol_duties::{ClusterValidator, PartialSet};
 use hearth_sim::chain::{Chain, SlashableMessage};
-use hearth_types::{DutyKind, OperatorIndex, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_testkit::LeafOracle;
+use hearth_types::{
+    Duty, DutyKind, IzarDuty, OperatorIndex, SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey,
+};
+use hearth_xmss::split::{Description, Signable};
 
 use super::ProgramIndex;
 use crate::judge::{Judge, Signed};
 
 /// Signers of each message, by the validator and the signing root.
 pub type SignedRoots = BTreeMap<(ValidatorIndex, [u8; 32]), BTreeSet<OperatorIndex>>;
+
+/// The parts that have left a signer in one round.
+pub(super) struct SentParts<'a> {
+    pub(super) duty: Duty,
+    pub(super) object: IzarDuty,
+    pub(super) description: &'a Description,
+    pub(super) signable: Signable,
+    /// Only round 2 has one.
+    pub(super) randomizer: Option<[u8; 20]>,
+}
 
 /// Partial signatures that operators have sent.
 #[derive(Debug)]
@@ -24,6 +39,7 @@ pub(super) struct Tally {
     bad: BTreeSet<OperatorIndex>,
     validators: BTreeMap<ValidatorPubkey, ClusterValidator>,
     signers: BTreeMap<(ValidatorIndex, SlashableMessage), BTreeSet<OperatorIndex>>,
+    oracles: BTreeMap<ValidatorPubkey, LeafOracle>,
     /// Programs that signed an attestation or a block in a slot.
     active: BTreeSet<(DutyKind, Slot, ProgramIndex)>,
 }
@@ -36,9 +52,12 @@ impl Tally {
         chain: &Chain,
     ) -> Self {
         let mut judge = Judge::default();
+        let mut oracles = BTreeMap::new();
+        let needed = threshold.saturating_sub(bad.len());
         for (pubkey, validator) in &validators {
             let index = chain.index_of(pubkey).expect("the chain has all validators");
-            judge.add_split(index, &validator.shares, threshold.saturating_sub(bad.len()));
+            judge.add_split(index, &validator.shares, needed);
+            oracles.insert(*pubkey, LeafOracle::new(needed));
         }
         Self {
             judge,
@@ -46,6 +65,7 @@ impl Tally {
             bad,
             validators,
             signers: BTreeMap::new(),
+            oracles,
             active: BTreeSet::new(),
         }
     }
@@ -67,19 +87,59 @@ impl Tally {
                 DutyMessage::Block(proposal) => Signed::Block(proposal.header),
                 _ => return,
             };
-            let validator =
-                chain.index_of(&partial.validator).expect("a signer has only our validators");
             self.active.insert((set.duty.kind, set.duty.slot, program));
-            self.signers.entry((validator, signed.message(chain))).or_default().insert(by);
+            self.count_signer(by, &partial.validator, signed, Some(&partial.signature), chain);
+        }
+    }
 
-            let claimed =
-                self.validators.get(&partial.validator).and_then(|it| it.shares.get(by.position()));
-            let claimed = claimed.expect("each operator has a key share");
-            if self.verifies {
-                self.judge.see_signature(chain, signed, &partial.signature, claimed);
-            } else {
-                self.judge.count(chain, signed, claimed);
+    /// Counts the parts of a program's signer, whether or not they reach anyone.
+    pub(super) fn count_parts(
+        &mut self,
+        program: ProgramIndex,
+        by: OperatorIndex,
+        SentParts { duty, object, description, signable, randomizer }: SentParts<'_>,
+        chain: &mut Chain,
+    ) {
+        if self.bad.contains(&by) {
+            return;
+        }
+
+        let (validator, split) = (description.context().validator, description.sha256());
+        let (leaf, message) = description.assign(signable).expect("the signer found the leaf");
+        let oracle = self.oracles.get_mut(&validator).expect("a signer has only our validators");
+        oracle.sent(by, split, leaf, message);
+
+        let Some(randomizer) = randomizer else { return };
+        oracle.opened(leaf, (Some(split), randomizer, message), by, Some(object.clone()), false);
+
+        // The judge also knows what the validator has signed with its BLS key.
+        let signed = match object {
+            IzarDuty::Attestation(data) => Signed::Vote(data),
+            IzarDuty::Block(header) => Signed::Block(header),
+            _ => return,
+        };
+        self.active.insert((duty.kind, duty.slot, program));
+        self.count_signer(by, &validator, signed, None, chain);
+    }
+
+    fn count_signer(
+        &mut self,
+        by: OperatorIndex,
+        validator: &ValidatorPubkey,
+        signed: Signed,
+        signature: Option<&SignatureBytes>,
+        chain: &mut Chain,
+    ) {
+        let index = chain.index_of(validator).expect("a signer has only our validators");
+        self.signers.entry((index, signed.message(chain))).or_default().insert(by);
+
+        let claimed = self.validators.get(validator).and_then(|it| it.shares.get(by.position()));
+        let claimed = claimed.expect("each operator has a key share");
+        match signature {
+            Some(signature) if self.verifies => {
+                self.judge.see_signature(chain, signed, signature, claimed);
             }
+            _ => self.judge.count(chain, signed, claimed),
         }
     }
 

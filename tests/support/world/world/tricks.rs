@@ -1,6 +1,6 @@
 //! Attacks of dishonest operators.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::SecretKey;
 use hearth_duties::{DutyMessage, Round};
@@ -11,8 +11,8 @@ use hearth_obol_duties::{
 };
 use hearth_qbft::MessageKind;
 use hearth_types::{
-    ChainSpec, Duty, OperatorIndex, Root, SignatureBytes, SigningRoot, ValidatorPubkey,
-    unsigned_attestation,
+    ChainSpec, Duty, OperatorIndex, RandaoReveal, Root, SignatureBytes, SigningRoot, Slot,
+    ValidatorPubkey, unsigned_attestation,
 };
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;
@@ -41,6 +41,8 @@ pub(super) struct Tricks {
     /// Duty for which the cluster has decided a false value.
     decided: Option<Duty>,
     answers: u32,
+    /// The RANDAO reveal of each block after Izar.
+    pub(super) reveals: BTreeMap<Slot, RandaoReveal>,
 }
 
 impl Tricks {
@@ -56,6 +58,7 @@ impl Tricks {
             proofs,
             decided: None,
             answers: 0,
+            reveals: BTreeMap::new(),
         }
     }
 
@@ -84,7 +87,9 @@ impl Tricks {
             .values
             .first()
             .and_then(|value| protocol.decode_value(spec, draft.duty, value).ok());
-        let Some(false_value) = honest.and_then(|honest| lie.apply((spec, cluster), honest, rng))
+        let reveal = self.reveals.get(&draft.duty.slot);
+        let Some(false_value) =
+            honest.and_then(|honest| lie.apply((spec, cluster), honest, reveal, rng))
         else {
             return;
         };

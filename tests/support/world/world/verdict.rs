@@ -39,14 +39,18 @@ impl World {
         }
     }
 
-    /// Panics with the seed if an attestation of these slots was not included.
+    /// Panics with the seed if an attestation of these slots was not included. The chain never
+    /// includes that of the last slot before Izar, and only has to receive it.
     pub fn assert_every_attestation_included(&self, slots: std::ops::RangeInclusive<u64>) {
         let slots = Slot::new(*slots.start())..=Slot::new(*slots.end());
         for validator in self.chain.validators() {
             for inclusion in self.chain.inclusions(validator, slots.clone()) {
                 let slot = inclusion.slot;
+                let spec = self.chain.spec();
+                let is_last_before_izar = spec.is_izar(slot.next()) && !spec.is_izar(slot);
                 assert!(
-                    inclusion.included_in.is_some(),
+                    inclusion.included_in.is_some()
+                        || (is_last_before_izar && self.chain.has_vote(slot, validator)),
                     "seed {}: validator {validator} is missing in slot {slot}: {:?}",
                     self.seed,
                     self.why(slot)
