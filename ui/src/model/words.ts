@@ -132,11 +132,13 @@ export type Fix =
   | "channels"
   | "blocks"
   | "ready"
+  | "split"
   | "here";
 
 export function fixOf(kind: AlertKind): Fix {
   switch (kind.code) {
     case "duties_missed":
+    case "block_unfit":
       return "misses";
     case "budget":
       return "charter";
@@ -195,9 +197,17 @@ export function fixOf(kind: AlertKind): Fix {
     case "izar_deadline":
     case "izar_no_address":
     case "izar_foreign_key":
-    case "izar_no_signer":
     case "izar_transaction_pending":
       return "ready";
+    case "izar_no_signer":
+      return kind.can_split === true ? "split" : "ready";
+    case "split_ending":
+    case "split_offered":
+    case "split_table_missing":
+    case "split_key_differs":
+    case "split_trial_fails":
+    case "splits_unavailable":
+      return "split";
     case "clock_off":
     case "disk_low":
     case "on_battery":

@@ -302,6 +302,9 @@ fn cluster_lines(
             let note = earnings::wait_note(next.due_ms, cluster.resumes_ms);
             format!("  Next duty: {} in slot {}, in {left}{note}", duty(next.kind), next.slot)
         }
+        None if cluster.signs_with_splits() => {
+            "  Next duty: none known. After Izar, most epochs have none".into()
+        }
         None => "  Next duty: not known yet".into(),
     });
 

@@ -201,6 +201,10 @@ pub enum AlertKind {
         missed: u32,
         /// Attestations from that time whose result is unknown.
         unknown: u32,
+        /// Epochs from Izar on for which it's unknown whether they had duties.
+        #[serde(default)]
+        #[cfg_attr(test, ts(as = "Option<u32>", optional))]
+        unknown_epochs: u32,
     },
     /// No beacon node can be used.
     NoBeaconNode {
@@ -496,6 +500,42 @@ pub enum AlertKind {
         validators: u32,
         /// Why their operators can't sign, in whole sentences.
         reason: String,
+        /// Whether the next step is to split the keys among the operators.
+        #[serde(default)]
+        #[cfg_attr(test, ts(as = "Option<bool>", optional))]
+        can_split: bool,
+    },
+    /// The splits of validators' keys for Izar end soon, and no ready split follows them.
+    SplitEnding {
+        /// Number of these validators.
+        validators: u32,
+        /// When the first of them ends.
+        until_ms: u64,
+    },
+    /// Another operator offers splits, and waits for this one to accept them.
+    SplitOffered {
+        /// Number of the operator.
+        seat: u8,
+        name: String,
+    },
+    /// This node lacks the table of a split, and isn't making progress with it.
+    SplitTableMissing {
+        /// Why the table can't be stored or was discarded, if that's known.
+        reason: Option<String>,
+    },
+    /// The signer can't use its splits, or one of them.
+    SplitsUnavailable { reason: String },
+    /// The chain has another key for some validators than their splits.
+    SplitKeyDiffers {
+        /// Number of these validators.
+        validators: u32,
+    },
+    /// The cluster has a ready split, but no recent trial signature was valid.
+    SplitTrialFails,
+    /// A beacon node built a block that doesn't fit this version's draft of the fork.
+    BlockUnfit {
+        /// Slot of the latest such block.
+        slot: u64,
     },
     /// A registration for Izar was handed to a wallet, and can still be included.
     IzarTransactionPending {

@@ -49,6 +49,8 @@ pub enum StepPlace {
     Exit,
     /// An exit that the withdrawal address requests, without the other operators.
     ForceExit,
+    /// The splits of the validators' keys for Izar.
+    Split,
 }
 
 impl StepPlace {
@@ -61,6 +63,7 @@ impl StepPlace {
             Self::Log => "hearth logs --level warn --explain",
             Self::Exit => "hearth validator exit",
             Self::ForceExit => "hearth validator force-exit --help",
+            Self::Split => "hearth keys split-xmss",
         }
     }
 }

@@ -98,6 +98,8 @@ pub enum TaskSubject {
     },
     /// Validators need a decision about Izar, or a new key.
     Izar,
+    /// A key for Izar has to be split among the operators, or its split needs this operator.
+    Split,
     /// Izar leaves something to do or to know about a validator's stake.
     Stake {
         /// The validator's public key.

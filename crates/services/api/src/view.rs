@@ -351,6 +351,21 @@ pub struct DoppelgangerView {
 }
 
 impl ClusterView {
+    /// Whether Izar has begun, and one of the cluster's splits signs in this epoch.
+    pub fn signs_with_splits(&self) -> bool {
+        self.splits.as_ref().is_some_and(|splits| splits.is_signing)
+    }
+
+    /// The splits that this node has accepted.
+    pub fn accepted_splits(&self) -> &[crate::xmss_splits::SplitView] {
+        self.splits.as_ref().map_or(&[], |splits| &splits.splits)
+    }
+
+    /// The latest trial signature, if such signatures stand in for duties at the moment.
+    pub fn trial_after_izar(&self) -> Option<&crate::xmss_splits::TrialView> {
+        if self.signs_with_splits() { self.splits.as_ref()?.last_trial.as_ref() } else { None }
+    }
+
     /// Whether the cluster's runner supports `feature`.
     pub fn has(&self, feature: Feature) -> bool {
         self.features.contains(&feature)

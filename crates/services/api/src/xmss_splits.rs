@@ -273,6 +273,13 @@ pub struct SplitView {
     pub signing: SplitSigning,
 }
 
+impl SplitView {
+    /// The epochs in which the split signs, unless the chain has another key for its validator.
+    pub fn signs_in(&self) -> Option<SigningEpochs> {
+        if self.has_registered_key == Some(false) { None } else { self.signing.epochs }
+    }
+}
+
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SplitHolder {
@@ -343,4 +350,11 @@ pub struct TrialOperator {
     pub until_ms: Option<u64>,
     /// Whether it skips the other duties of the current period.
     pub only_attests: bool,
+}
+
+impl TrialOperator {
+    /// Whether it still signs no attestations at `now_ms`, by its own word.
+    pub fn sits_out_at(&self, now_ms: u64) -> bool {
+        self.sits_out && self.until_ms.is_none_or(|until_ms| now_ms < until_ms)
+    }
 }

@@ -26,7 +26,9 @@ use hearth_history::chain_search::{
 };
 use hearth_history::{DutyHistory, DutyOwner};
 use hearth_home::clock;
-use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{
+    AttesterDuty, ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis, ValidatorIndex,
+};
 use tokio::sync::{mpsc, watch};
 
 use crate::metrics::Metrics;
@@ -301,7 +303,12 @@ async fn search_chain(
         let answered = match request {
             ChainRequest::Committees(slot) => {
                 beacon.committee_positions(slot, &search.attesters(slot)).await.map(|places| {
-                    balances.attesters(places.members());
+                    // After Izar, a committee no longer shows how many validators are active.
+                    if balances.spec().is_izar(slot) {
+                        balances.assigned(slot);
+                    } else {
+                        balances.attesters(places.members());
+                    }
                     search.committees(slot, &places);
                 })
             }
@@ -370,10 +377,6 @@ async fn watched_duty_queries(
     epoch: Epoch,
 ) -> Vec<DutyQuery> {
     let Some(validators) = validators else { return Vec::new() };
-    if !beacon.spec().has_bls_duties_in(epoch) {
-        return Vec::new();
-    }
-
     let duties = beacon.attester_duties(epoch, &validators).await.unwrap_or_else(|error| {
         tracing::debug!(%error, %epoch, "no duties of watched validators");
         Vec::new()
@@ -424,10 +427,6 @@ async fn add_proposals(
     beacon: &BeaconNodes,
     epoch: Epoch,
 ) {
-    if !beacon.spec().has_bls_duties_in(epoch) {
-        return;
-    }
-
     for proposer in beacon.proposer_duties(epoch).await.unwrap_or_default() {
         let duty = Duty { slot: proposer.slot, kind: DutyKind::Proposer };
         let validator = proposer.validator_index;
@@ -437,6 +436,19 @@ async fn add_proposals(
         {
             search.add_unseen(unseen_query(cluster, duty, vec![validator]));
         }
+    }
+}
+
+/// Adds searches for a cluster's attestations in a past epoch.
+fn add_attestations(search: &mut Search, cluster: ClusterId, duties: &[AttesterDuty]) {
+    let mut by_slot = BTreeMap::<Slot, Vec<ValidatorIndex>>::new();
+    for duty in duties {
+        by_slot.entry(duty.slot).or_default().push(duty.validator_index);
+    }
+
+    for (slot, mut validators) in by_slot {
+        validators.sort_unstable();
+        search.add_unseen(unseen_query(cluster, Duty::attester(slot), validators));
     }
 }
 
@@ -500,6 +512,23 @@ async fn search_epoch(
         return;
     }
 
+    // From Izar on, only an assignment shows that a validator had to attest.
+    if !balances.spec().has_bls_duties_in(epoch) {
+        let duties = beacon.attester_duties(epoch, validators).await.inspect_err(|error| {
+            tracing::debug!(%error, %epoch, "no past attester duties");
+        });
+        add_proposals(search, balances, beacon, epoch).await;
+        if let Ok(duties) = &duties {
+            add_attestations(search, cluster, duties);
+        }
+
+        // Each of these attestations gets a result of its own.
+        for (cluster, result) in epochs.answer(duties.ok().map(|_| BTreeMap::new())) {
+            receivers.events.for_cluster(cluster).send_finding(Finding::Attested(result));
+        }
+        return;
+    }
+
     let rewards = beacon.attestation_rewards(epoch, validators).await.map_err(|error| {
         tracing::debug!(%error, %epoch, "no attestation rewards");
     });
@@ -515,18 +544,10 @@ async fn search_epoch(
 
     // In a recent epoch, each attestation is looked up in the blocks.
     if now.saturating_sub(DETAILED_EPOCHS) <= epoch
-        && beacon.spec().has_bls_duties_in(epoch)
         && let Ok(duties) = beacon.attester_duties(epoch, validators).await
         && duties.len() == validators.len()
     {
-        let mut by_slot = BTreeMap::<Slot, Vec<ValidatorIndex>>::new();
-        for duty in &duties {
-            by_slot.entry(duty.slot).or_default().push(duty.validator_index);
-        }
-        for (slot, mut validators) in by_slot {
-            validators.sort_unstable();
-            search.add_unseen(unseen_query(cluster, Duty::attester(slot), validators));
-        }
+        add_attestations(search, cluster, &duties);
         add_sync_messages(search, balances, beacon, cluster, epoch).await;
         epochs.take_epoch();
         return;

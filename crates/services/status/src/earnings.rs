@@ -103,6 +103,14 @@ pub struct Settlement {
     pub is_estimate: bool,
 }
 
+impl Settlement {
+    /// A validator's first balance counts as its deposit. If it already `earns`, that includes some
+    /// rewards.
+    pub fn for_new_validator(balance: Gwei, earns: bool) -> Self {
+        Self { deposited: balance, is_estimate: earns, ..Self::default() }
+    }
+}
+
 impl RewardRates {
     /// Computes the rates for a chain with this many active validators. The number of genesis
     /// validators is used as a minimum.

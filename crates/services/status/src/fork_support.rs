@@ -15,6 +15,8 @@ pub(crate) fn supports_fork(
         return Some(false);
     }
     match fork {
+        // Only Hearth signs with splits.
+        Some(ForkName::Izar) if seat.runs_hearth() == Some(false) => Some(false),
         Some(ForkName::Gloas) if cluster.gloas.other_blocks.contains(&seat.number) => Some(true),
         Some(fork) => Some(seat.latest_fork? >= fork.number()),
         None => Some(seat.latest_fork? > ForkName::LATEST.number()),

@@ -9,7 +9,7 @@ mod evidence;
 
 use std::cmp::Reverse;
 
-use hearth_api::alerts::Alert;
+use hearth_api::alerts::{Alert, AlertKind};
 use hearth_api::duty::Mark;
 use hearth_api::health::{Health, HealthState};
 use hearth_api::view::{
@@ -217,6 +217,13 @@ fn set_health(view: &mut NodeView) {
             cluster,
             &HealthInputs::for_cluster(&view.node.state, cluster, &view.alerts),
         );
+        let fails_trials =
+            |alert: &Alert| alert.kind == AlertKind::SplitTrialFails && affects(alert, cluster);
+        if cluster.signs_with_splits() && view.alerts.iter().any(fails_trials) {
+            cluster.health.state = HealthState::NotSigning;
+            cluster.health.sentence = text!("health.trialsFail");
+        }
+
         if let Some(pause) = undisturbed_pause(&view.node.state, cluster, &view.alerts) {
             cluster.health.state = HealthState::Working;
             cluster.health.sentence = pause;

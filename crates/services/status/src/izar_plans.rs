@@ -8,10 +8,15 @@ use std::collections::BTreeMap;
 
 use hearth_api::cluster::{ValidatorDetail, ValidatorStage};
 use hearth_api::forks::built_in_gloas_ms;
-use hearth_api::izar::{IzarChoice, KeyObstacle, key_obstacle};
+use hearth_api::izar::{IzarChoice, KeyObstacle, key_obstacle, who_signs};
 use hearth_api::key_registration::{KeyOrigin, KeyStage, KeyStatus};
 use hearth_api::view::NodeView;
+use hearth_api::xmss_splits::SplitView;
+use hearth_text::text;
 use hearth_types::{ClusterId, ForkName, ValidatorIndex, ValidatorPubkey};
+
+use crate::date::utc_date;
+use crate::split_cover::Cover;
 
 /// All choices, in display order.
 pub(crate) const CHOICES: [IzarChoice; 4] =
@@ -57,6 +62,9 @@ pub(crate) struct Plan {
     pub(crate) choice: Option<IzarChoice>,
     pub(crate) allowed: Vec<IzarChoice>,
     pub(crate) outlook: Outlook,
+    pub(crate) cover: Cover,
+    /// When its duties end, if it's exiting.
+    pub(crate) exit_ms: Option<u64>,
     /// Whether a registration that was handed to a wallet can still be included before Izar.
     pub(crate) is_outstanding: bool,
     /// Whether the node can't tell at the moment if it has a registration.
@@ -90,6 +98,8 @@ pub(crate) enum Outlook {
     NoSigner,
     /// It's registered, and a solo client signs with the key.
     Solo,
+    /// It's registered, and the cluster's ready splits sign for it until this time.
+    Split(u64),
     /// Izar exits it, or has done so.
     Exits,
 }
@@ -112,9 +122,23 @@ impl IzarPlans {
         let is_past_deadline = keys.deadline_ms.is_some_and(|ms| ms <= now_ms);
 
         let mut statuses = BTreeMap::from_iter(keys.validators.iter().map(|it| (it.validator, it)));
-        let plan = |kind, pubkey, detail, status| {
-            Facts { kind, izar_ms, now_ms, has_begun, is_past_deadline, detail, status }
-                .plan(pubkey, choices.get(&pubkey).copied())
+        let plan = |kind, pubkey, detail, status, splits: &[SplitView]| {
+            let cover = Cover::new(splits, pubkey, izar_ms.unwrap_or_default().max(now_ms));
+            let has_split = splits.iter().any(|split| {
+                split.summary.validator == pubkey && split.has_registered_key == Some(true)
+            });
+            Facts {
+                kind,
+                izar_ms,
+                now_ms,
+                has_begun,
+                is_past_deadline,
+                detail,
+                status,
+                cover,
+                has_split,
+            }
+            .plan(pubkey, choices.get(&pubkey).copied())
         };
 
         let mut groups = Vec::new();
@@ -122,8 +146,15 @@ impl IzarPlans {
             let kind =
                 if cluster.shared.is_some() { GroupKind::SharedStake } else { GroupKind::Cluster };
             let details = validators.get(&cluster.id).copied().unwrap_or_default().iter();
-            let plans =
-                details.map(|it| plan(kind, it.pubkey, Some(it), statuses.remove(&it.pubkey)));
+            let plans = details.map(|it| {
+                plan(
+                    kind,
+                    it.pubkey,
+                    Some(it),
+                    statuses.remove(&it.pubkey),
+                    cluster.accepted_splits(),
+                )
+            });
             groups.push(Group {
                 cluster: Some(cluster.id),
                 kind,
@@ -134,8 +165,9 @@ impl IzarPlans {
 
         // The remaining registrations are those of the SSV accounts that the node follows.
         if !view.node.paid_fees.is_empty() && !statuses.is_empty() {
-            let plans =
-                statuses.into_values().map(|it| plan(GroupKind::Ssv, it.validator, None, Some(it)));
+            let plans = statuses
+                .into_values()
+                .map(|it| plan(GroupKind::Ssv, it.validator, None, Some(it), &[]));
             groups.push(Group {
                 cluster: None,
                 kind: GroupKind::Ssv,
@@ -154,6 +186,11 @@ impl IzarPlans {
         }
     }
 
+    /// Whether this cluster is to sign for a validator after Izar.
+    pub(crate) fn is_kept_in(&self, cluster: ClusterId) -> bool {
+        self.groups.iter().any(|group| group.cluster == Some(cluster) && group.keeps_validator())
+    }
+
     pub(crate) fn validators(&self) -> impl Iterator<Item = &Plan> {
         self.groups.iter().flat_map(|group| &group.validators)
     }
@@ -162,6 +199,32 @@ impl IzarPlans {
 /// Whether the node is on one of Ethereum's public networks, for which Heze and Izar are planned.
 pub(crate) fn has_target_dates(view: &NodeView) -> bool {
     !view.node.practice && view.network.as_ref().and_then(built_in_gloas_ms).is_some()
+}
+
+impl Group {
+    /// Whether the cluster is to sign for one of these validators after Izar.
+    pub(crate) fn keeps_validator(&self) -> bool {
+        let is_kept =
+            |plan: &Plan| plan.choice == Some(IzarChoice::Keep) || plan.cover != Cover::None;
+        self.validators.iter().any(is_kept)
+    }
+
+    /// Whether a split is the way to get a signer for `plan`, as far as this node knows.
+    pub(crate) fn can_split(&self, plan: &Plan) -> bool {
+        let is_possible = matches!(self.obstacle, None | Some(KeyObstacle::UnknownClients(_)));
+        (is_possible && self.kind == GroupKind::Cluster) || plan.cover != Cover::None
+    }
+
+    /// Says why nobody signs with the registered key of `plan`, and what that costs.
+    pub(crate) fn describe_missing_signer(&self, plan: &Plan) -> String {
+        let reason = match plan.cover {
+            Cover::None if self.obstacle.is_some() => return who_signs(self.obstacle.as_ref()),
+            Cover::None => text!("split.none"),
+            Cover::Unready | Cover::Until(_) => text!("split.unready"),
+            Cover::StartsLate(from_ms) => text!("split.startsLate", date = utc_date(from_ms)),
+        };
+        text!("split.noSigner", reason)
+    }
 }
 
 impl Plan {
@@ -185,6 +248,9 @@ struct Facts<'a> {
     /// `None` for a validator on SSV Network.
     detail: Option<&'a ValidatorDetail>,
     status: Option<&'a KeyStatus>,
+    cover: Cover,
+    /// Whether this node's user has accepted a split of the registered key.
+    has_split: bool,
 }
 
 impl Facts<'_> {
@@ -195,7 +261,7 @@ impl Facts<'_> {
             // The owner has shown a registration file since, so the default no longer applies.
             GroupKind::Ssv if stored == Some(IzarChoice::Keep) => None,
             GroupKind::SharedStake | GroupKind::Ssv => Some(IzarChoice::Exit),
-            GroupKind::Cluster if is_own_key => Some(IzarChoice::Keep),
+            GroupKind::Cluster if is_own_key || self.has_split => Some(IzarChoice::Keep),
             GroupKind::Cluster => None,
         };
         let choice = stored.into_iter().chain(default).find(|choice| allowed.contains(choice));
@@ -210,6 +276,8 @@ impl Facts<'_> {
             is_unread: matches!(outlook, Outlook::Unread | Outlook::Unconfirmed)
                 || (outlook == Outlook::Undecided && stage == Some(KeyStage::Unknown)),
             outlook,
+            cover: self.cover,
+            exit_ms: self.detail.and_then(|detail| detail.exit_ms),
             is_too_late_to_replace: self.is_past_deadline && stage != Some(KeyStage::None),
             is_outstanding: !self.has_begun
                 && self.status.is_some_and(|status| status.outstanding.is_some()),
@@ -263,6 +331,18 @@ impl Facts<'_> {
                 return Outlook::Unread;
             }
         }
+        // Accepting a split of the finalized key makes it the user's own. A later registration that
+        // is still on its way has another stage.
+        if status.stage == KeyStage::Finalized {
+            match (self.has_split, self.cover) {
+                (false, Cover::None) => {}
+                (false, _) => return Outlook::Unread,
+                (true, Cover::Until(until_ms)) => return Outlook::Split(until_ms),
+                (true, _) if choice == Some(IzarChoice::KeepSolo) => return Outlook::Solo,
+                (true, _) => return Outlook::NoSigner,
+            }
+        }
+
         match &status.origin {
             Some(KeyOrigin::Foreign) => return Outlook::ForeignKey(Vec::new()),
             Some(KeyOrigin::Announced { names }) => return Outlook::ForeignKey(names.clone()),

@@ -16,6 +16,7 @@
 //! runbook.rs         troubleshooting steps for each kind of alert
 //! readiness.rs       whether the operators and validators are ready for upcoming upgrades
 //! izar_plans.rs      what will become of each validator at Izar
+//! split_cover.rs     from when on no ready split signs for a validator
 //! fork_support.rs    what an operator's reports say about a fork
 //! checks.rs          grades measurements of the computer and its connections
 //! fill_trend.rs      forecasts when the disk will be full
@@ -42,6 +43,7 @@ mod affected;
 mod alerts;
 mod charter;
 mod checks;
+mod date;
 mod diversity;
 mod duty;
 mod earnings;
@@ -63,14 +65,16 @@ mod replay;
 mod required_forks;
 mod restart;
 mod runbook;
+mod split_cover;
 mod verdict;
 
 pub use alerts::{
     Absence, AlertEngine, FeeEvent, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus,
-    Transition, utc_date, withholds_signatures,
+    Transition, withholds_signatures,
 };
 pub use charter::{describe_charters, describe_report};
 pub use checks::{Machine, check, checks};
+pub use date::utc_date;
 pub use diversity::{
     Meaning, company_in, diversity, diversity_of_seats, meanings, offline_without, typed_parts,
     with_other_part,
@@ -91,7 +95,7 @@ pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};
 pub use presence::{
     BeaconPresence, ChainTiming, ClusterPresence, NodePresence, NodeProgram, OperatorPresence,
-    OperatorSigning, OwnSigning, PresenceWatch,
+    OperatorSigning, OwnSigning, PresenceWatch, TrialPresence,
 };
 pub use publish::Publisher;
 pub use readiness::{check_izar_choice, readiness};

@@ -49,8 +49,14 @@ pub(crate) fn operator_state(seat: &OperatorStatus, signatures: Signatures) -> O
     }
 }
 
-/// Whether the latest attestations of a cluster show that it does not sign.
+/// Whether the latest attestations of a cluster show that it does not sign. After Izar they can be
+/// days old, so a trial signature takes priority.
 pub fn misses_attestations(cluster: &ClusterView) -> bool {
+    let can_sign = cluster.trial_after_izar().is_some_and(|trial| trial.can_sign);
+    !can_sign && missed_latest_attestations(cluster)
+}
+
+pub(crate) fn missed_latest_attestations(cluster: &ClusterView) -> bool {
     let latest = cluster.strip.iter().rev();
     let results =
         latest.filter(|duty| duty.kind == DutyKind::Attester && duty.mark != Mark::Waiting);

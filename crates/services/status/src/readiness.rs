@@ -111,6 +111,7 @@ fn validator_state(plan: &Plan) -> Readiness {
         | Outlook::NotOwned
         | Outlook::Leaving
         | Outlook::Solo
+        | Outlook::Split(_)
         | Outlook::Exits => Readiness::Ready,
         Outlook::Unread | Outlook::Unconfirmed => Readiness::Unknown,
         Outlook::NoAddress

@@ -51,6 +51,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
     let has_last_resort = matches!(steps, Steps::TooFew { .. }) && !now.over;
     let mut steps = match steps {
         Steps::Action => vec![step(action.unwrap_or_else(|| text!("runbook.nothing")), None, None)],
+        Steps::Split => vec![step(action.unwrap_or_default(), None, open(StepPlace::Split))],
         Steps::Refuses { reason } => now.refuses(reason),
         Steps::TooFew { needed, missing } => now.too_few(needed, missing),
         Steps::DutiesMissed => now.duties_missed(),
@@ -101,6 +102,7 @@ pub fn describe_cost_of_waiting(kind: &AlertKind, now: &Situation<'_>) -> String
         CostOfWaiting::Upgrade => text!("runbook.wait.upgrade"),
         CostOfWaiting::SsvFees => text!("runbook.wait.ssvFees"),
         CostOfWaiting::Izar => text!("runbook.wait.izar"),
+        CostOfWaiting::Split => text!("runbook.wait.split"),
         CostOfWaiting::LockedStake => text!("runbook.wait.lockedStake"),
         CostOfWaiting::ForeignKey => text!("runbook.wait.foreignKey"),
         CostOfWaiting::UpgradeBlocks => text!("runbook.wait.upgradeBlocks"),

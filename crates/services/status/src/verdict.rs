@@ -9,7 +9,7 @@ use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorS
 
 use crate::affected::undisturbed_pause;
 use crate::checks::no_beacon_node;
-use crate::operator_state::misses_attestations;
+use crate::operator_state::missed_latest_attestations;
 use crate::own_part::assess_operator;
 
 /// Whether a node does its job, from best to worst.
@@ -51,7 +51,8 @@ fn cluster_verdict(view: &NodeView, cluster: &ClusterView) -> NodeVerdict {
     let can_sign = cluster.health.state <= HealthState::NeedsYou
         && cluster.refuses.is_none()
         && !is_left_behind(cluster)
-        && !keeps_missing(view, cluster);
+        && !keeps_missing(view, cluster)
+        && !fails_with_splits(view, cluster);
     if matches!(cluster.stage, ClusterStage::Queued | ClusterStage::Exited) {
         return if can_sign { NodeVerdict::Ready } else { NodeVerdict::Waiting };
     }
@@ -91,7 +92,17 @@ fn keeps_missing(view: &NodeView, cluster: &ClusterView) -> bool {
             && alert.cluster == Some(cluster.id)
             && alert.resolved_ms.is_none()
     };
-    misses_attestations(cluster) && view.alerts.iter().any(is_about_it)
+    missed_latest_attestations(cluster) && view.alerts.iter().any(is_about_it)
+}
+
+/// Whether an alert says that this node can't sign with the splits that the cluster needs now.
+fn fails_with_splits(view: &NodeView, cluster: &ClusterView) -> bool {
+    let is_about_it = |alert: &Alert| {
+        matches!(alert.kind, AlertKind::SplitsUnavailable { .. })
+            && alert.cluster == Some(cluster.id)
+            && alert.is_open()
+    };
+    cluster.signs_with_splits() && view.alerts.iter().any(is_about_it)
 }
 
 /// Whether the other operators have agreed to this node's downtime, and are signing without it.

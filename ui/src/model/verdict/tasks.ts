@@ -159,6 +159,8 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
       return linkTo(t(`stake.notice.${subject.notice}`), { name: "stake", validator: subject.validator });
     case "izar":
       return linkTo(t("ready.open"), { name: "ready" });
+    case "split":
+      return linkToClusterPage(t("alert.openSplit"), "split-key");
     case "step":
       return linkTo(t("verdict.setUp"), routeOfStep(subject.step, setup));
     case "setting":

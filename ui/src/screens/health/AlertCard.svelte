@@ -109,6 +109,8 @@
         return { to: href({ name: "settings", tab: "node", part: "advanced" }), label: t("alert.openBlocks") };
       case "ready":
         return { to: href({ name: "ready" }), label: t("ready.open") };
+      case "split":
+        return { to: href({ name: "split-key", cluster }), label: t("alert.openSplit") };
       case "here":
         return null;
       default:

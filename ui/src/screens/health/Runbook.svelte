@@ -65,6 +65,8 @@
         return { to: href({ name: "logs", slot: null }), label: t("runbook.openLog") };
       case "exit":
         return { to: href({ name: "exit", cluster }), label: t("runbook.openExit") };
+      case "split":
+        return { to: href({ name: "split-key", cluster }), label: t("alert.openSplit") };
       case "force_exit":
         return forcedExitLink(app, cluster);
       default:

@@ -168,6 +168,7 @@ const fn is_only_a_task(subject: &TaskSubject) -> bool {
             | TaskSubject::Consolidation { .. }
             | TaskSubject::Stake { .. }
             | TaskSubject::Izar
+            | TaskSubject::Split
             | TaskSubject::Step { .. }
     )
 }
@@ -203,6 +204,7 @@ fn command(task: &OwnerTask, view: &NodeView, setup: &SetupView) -> Option<Strin
         TaskSubject::FeeRecipient => for_cluster("hearth validator fee-recipient"),
         TaskSubject::Exit => for_cluster("hearth validator exit"),
         TaskSubject::Izar => for_cluster("hearth validator izar"),
+        TaskSubject::Split => for_cluster("hearth keys split-xmss"),
         TaskSubject::BackupTest => "hearth backup test FILE".into(),
         TaskSubject::Committee => "hearth cluster committee".into(),
         TaskSubject::Clients => "hearth clients".into(),

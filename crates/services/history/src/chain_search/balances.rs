@@ -11,6 +11,7 @@
 //! also only read when needed.
 
 mod blocks;
+mod izar;
 mod milestones;
 mod queues;
 mod settle;
@@ -62,6 +63,8 @@ struct ChainFacts {
     spec: Arc<ChainSpec>,
     /// Active validators, estimated from the committees of a slot.
     active: Option<u64>,
+    /// The latest epoch from Izar on in which one of the validators is known to have had to attest.
+    attested_in: Option<Epoch>,
     /// For each sync committee period, how many places each of our validators has in the committee.
     committees: BTreeMap<u64, BTreeMap<ValidatorIndex, u64>>,
     blocks: Blocks,
@@ -102,6 +105,7 @@ impl BalanceSearch {
         let chain = ChainFacts {
             spec,
             active: None,
+            attested_in: None,
             committees: BTreeMap::new(),
             blocks: Blocks::default(),
             finalized: [None; 2],
@@ -190,6 +194,7 @@ impl BalanceSearch {
         let has_balances = self.read >= Some(epoch.saturating_sub(1));
         if let Some(period) = unknown
             && has_balances
+            && self.chain.spec.has_bls_duties_in(epoch)
             && !ours.is_empty()
         {
             let epoch = self.chain.first_epoch(period).max(epoch);
@@ -264,6 +269,11 @@ impl BalanceSearch {
         if members > 0 {
             self.chain.active = Some(members.saturating_mul(self.chain.spec.slots_per_epoch()));
         }
+    }
+
+    /// Notes that one of the validators had to attest in `slot`, which is after Izar.
+    pub fn assigned(&mut self, slot: Slot) {
+        self.chain.attested_in = self.chain.attested_in.max(Some(self.chain.spec.epoch_of(slot)));
     }
 
     /// Returns the slot of the next block to fetch. Blocks that are needed to settle balances come
@@ -357,6 +367,7 @@ impl Accounts {
         };
 
         let mean = self.stake.get().checked_div(self.earning).map(Gwei::new);
+        let rates = if chain.spec.is_izar(new.slot) { None } else { chain.rates() };
         let balances = Balances {
             at_ms,
             validators: found.iter().map(|(validator, it)| (*validator, it.balance)).collect(),
@@ -364,7 +375,7 @@ impl Accounts {
                 .iter()
                 .map(|(validator, it)| (*validator, it.effective_balance))
                 .collect(),
-            miss: chain.rates().zip(mean).map(|(rates, mean)| rates.miss_cost(mean)),
+            miss: rates.zip(mean).map(|(rates, mean)| rates.miss_cost(mean)),
             earliest_withdrawal: new.earliest_withdrawal,
             milestones: chain.milestones(self.last.as_ref(), new, parts.as_ref()),
         };

@@ -47,10 +47,13 @@ impl RewardSearch {
         Self { spec, first, due: BTreeMap::new(), asked: None }
     }
 
-    /// Adds a duty, if it is an attestation.
+    /// Adds a duty, if it's an attestation from before Izar. Beacon nodes have no rewards for later
+    /// ones.
     pub fn add(&mut self, query: &DutyQuery) {
         let epoch = self.spec.epoch_of(query.duty.slot);
-        if query.duty.kind == DutyKind::Attester && epoch >= self.first {
+        let has_rewards =
+            query.duty.kind == DutyKind::Attester && self.spec.has_bls_duties_in(epoch);
+        if has_rewards && epoch >= self.first {
             let votes =
                 query.validators.iter().map(|validator| (*validator, (query.owner, query.is_ours)));
             self.due.entry(epoch).or_default().extend(votes);

@@ -96,8 +96,8 @@ impl Search {
 
     fn insert(&mut self, DutyQuery { owner, duty, validators, .. }: DutyQuery, is_unseen: bool) {
         // Skip duties from before Electra, when blocks encoded committees differently.
-        let is_searchable = self.spec.has_bls_duties_in(self.spec.epoch_of(duty.slot))
-            && self.spec.fork_at(duty.slot).is_ok_and(|fork| fork >= ForkName::Electra);
+        let is_searchable =
+            self.spec.fork_at(duty.slot).is_ok_and(|fork| fork >= ForkName::Electra);
         if !validators.is_empty() && is_searchable {
             let entry = Entry {
                 inquiry: Inquiry::new(duty, validators),

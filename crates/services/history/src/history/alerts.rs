@@ -77,7 +77,13 @@ mod tests {
     fn later_absence_does_not_replace_an_earlier_one() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        let kind = AlertKind::NodeAway { minutes: 480, asleep: true, missed: 0, unknown: 0 };
+        let kind = AlertKind::NodeAway {
+            minutes: 480,
+            asleep: true,
+            missed: 0,
+            unknown: 0,
+            unknown_epochs: 0,
+        };
         let nights =
             [9, 5].map(|resolved_ms| Alert { kind: kind.clone(), ..alert(resolved_ms, None) });
         nights.iter().for_each(|night| store.keep_alert(night).unwrap());

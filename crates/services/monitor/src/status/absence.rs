@@ -4,6 +4,9 @@
 //! [`super::epochs`] finds these attestations. This module requests the searches, and keeps count
 //! in the history and in an [`Absence`], which is the summary of one downtime for the alert about
 //! it.
+//!
+//! From Izar on, an epoch without a result needn't have had a duty. So only the attestations that
+//! the chain has assigned are counted, and the summary says how many epochs couldn't be checked.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -57,10 +60,13 @@ impl StatusTask {
                 let oldest_counted =
                     spec.slot_at(now.saturating_sub(MAX_COUNTED_MS)).unwrap_or_default();
                 let first = first.max(spec.epoch_of(oldest_counted));
-                let hours = missing_duties_by_hour(spec, first..=last, validators.len());
-                self.committees.count_absence(*id, &hours);
-                if let Some(history) = &self.history {
-                    history.add_absence((*id, state.operator_number()), hours);
+                let is_izar = !spec.has_bls_duties_in(last);
+                if !is_izar {
+                    let hours = missing_duties_by_hour(spec, first..=last, validators.len());
+                    self.committees.count_absence(*id, &hours);
+                    if let Some(history) = &self.history {
+                        history.add_absence((*id, state.operator_number()), hours);
+                    }
                 }
 
                 let searched_from = first.max(last.saturating_sub(MAX_SEARCHED_EPOCHS - 1));
@@ -72,7 +78,7 @@ impl StatusTask {
 
                 // If the node was running, there is no absence to add the attestations to.
                 let Some(pause) = away else {
-                    if !state.epoch_check().has_waited(first) {
+                    if !is_izar && !state.epoch_check().has_waited(first) {
                         tracing::warn!(
                             epoch = %first,
                             validators = validators.len(),
@@ -81,6 +87,13 @@ impl StatusTask {
                     }
                     continue;
                 };
+
+                if is_izar {
+                    let absence = state.absence_of(pause);
+                    absence.unknown_epochs =
+                        absence.unknown_epochs.saturating_add(count_epochs(&(first..=last)));
+                    continue;
+                }
 
                 // Attestations that are being searched for are `open`, and the rest stay `unknown`.
                 let attestations = |first: Epoch, end: Epoch| {
@@ -129,18 +142,28 @@ impl StatusTask {
         let epoch = spec.epoch_of(record.slot);
 
         let absence = self.states.get_mut(&record.cluster).and_then(|state| state.absence_mut());
-        if let Some(absence) = absence.filter(|absence| absence.open > 0) {
+        let is_izar = spec.is_izar(record.slot);
+        let is_awaited = |absence: &&mut Absence| {
+            if is_izar { includes_epoch(absence, spec, epoch) } else { absence.open > 0 }
+        };
+        if let Some(absence) = absence.filter(is_awaited) {
             let missed =
                 (0..record.validators.len()).filter(|at| record.was_done(*at) == Some(false));
-            absence.open = absence.open.saturating_sub(record.validator_count);
             absence.missed =
                 absence.missed.saturating_add(u32::try_from(missed.count()).unwrap_or(u32::MAX));
+            if !is_izar {
+                absence.open = absence.open.saturating_sub(record.validator_count);
+            }
+        }
+        if is_izar {
+            return;
         }
 
         if let Some(history) = &self.history {
             let hour = hour_of(spec, epoch);
             history.settle_absence((record.cluster, hour), record.validator_count, BTreeMap::new());
         }
+
         self.end_search(record.cluster, &(epoch..=epoch), Some(&record.validators));
     }
 
@@ -168,12 +191,19 @@ impl StatusTask {
         self.end_search(cluster, &epochs, None);
 
         let Some(FollowedChain { spec, .. }) = &self.followed else { return };
-        if let Some(absence) = self.states.get_mut(&cluster).and_then(|state| state.absence_mut()) {
-            let first = epochs.start().get();
-            let last = epochs.end().get();
-            let count =
-                u32::try_from(last.saturating_sub(first).saturating_add(1)).unwrap_or(u32::MAX);
-            let attestations = asked.saturating_mul(count);
+        let absence = self.states.get_mut(&cluster).and_then(|state| state.absence_mut());
+        if !spec.has_bls_duties_in(*epochs.start()) {
+            if let Some(absence) = absence
+                && results.is_some()
+                && includes_epoch(absence, spec, *epochs.start())
+            {
+                absence.unknown_epochs = absence.unknown_epochs.saturating_sub(1);
+            }
+            return;
+        }
+
+        if let Some(absence) = absence {
+            let attestations = asked.saturating_mul(count_epochs(&epochs));
             absence.open = absence.open.saturating_sub(attestations);
             match &results {
                 None => absence.unknown = absence.unknown.saturating_add(attestations),
@@ -189,6 +219,17 @@ impl StatusTask {
             history.settle_absence((cluster, hour_of(spec, *epochs.start())), asked, results);
         }
     }
+}
+
+fn count_epochs(epochs: &RangeInclusive<Epoch>) -> u32 {
+    let count = epochs.end().next().get().saturating_sub(epochs.start().get());
+    u32::try_from(count).unwrap_or(u32::MAX)
+}
+
+/// Whether an absence overlaps an epoch.
+fn includes_epoch(absence: &Absence, spec: &ChainSpec, epoch: Epoch) -> bool {
+    let start_ms = |epoch| spec.slot_start(spec.first_slot(epoch)).get();
+    start_ms(epoch) < absence.until_ms && absence.from_ms < start_ms(epoch.next())
 }
 
 /// The hour in which an epoch starts, counted from 1970.
@@ -226,6 +267,7 @@ fn merge_absences(absences: impl Iterator<Item = Absence> + Clone) -> Option<Abs
         missed: merged.missed.saturating_add(absence.missed),
         unknown: merged.unknown.saturating_add(absence.unknown),
         open: merged.open.saturating_add(absence.open),
+        unknown_epochs: merged.unknown_epochs.max(absence.unknown_epochs),
     })
 }
 

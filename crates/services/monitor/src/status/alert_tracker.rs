@@ -12,6 +12,7 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
 use hearth_api::runbook::RunbookStep;
 use hearth_api::view::{NodeView, StartStep};
+use hearth_beacon::DRAFT_MISMATCH;
 use hearth_duties::DutyEvent;
 use hearth_status::{
     Absence, AlertEngine, FeeEvent, IzarPlans, Situation, SsvCopy, SsvStatus, Transition,
@@ -91,6 +92,16 @@ impl AlertTracker {
                 if duty.kind == DutyKind::ProposerPreferences =>
             {
                 (duty, FeeEvent::PreferencesFinished { is_published: failure.is_none() })
+            }
+            DutyEvent::Finished { duty, failure, fetched_ms, .. }
+                if duty.kind == DutyKind::Proposer =>
+            {
+                let is_unfit =
+                    failure.as_ref().is_some_and(|it| it.detail.contains(DRAFT_MISMATCH));
+                if !is_unfit && fetched_ms.is_none() {
+                    return;
+                }
+                (duty, FeeEvent::BlockBuilt { fits: !is_unfit })
             }
             DutyEvent::WrongFeeRecipient { duty, paid, expected } => {
                 (duty, FeeEvent::WrongRecipient { paid: *paid, expected: *expected })

@@ -8,6 +8,7 @@ mod doppelganger;
 mod fee_recipients;
 mod refusal;
 mod self_reports;
+mod splits;
 mod validators;
 mod wait;
 
@@ -33,6 +34,7 @@ use hearth_types::{
     ChainSpec, Duty, DutyKind, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorIndex,
     ValidatorPubkey, operators_needed,
 };
+use splits::SplitFacts;
 use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
 use wait::Wait;
 
@@ -103,6 +105,7 @@ pub(super) struct ClusterState {
     builders: BuilderFacts,
     dependencies: DependencyFacts,
     fee_recipients: FeeRecipientCheck,
+    splits: SplitFacts,
 }
 
 impl ClusterState {
@@ -135,6 +138,7 @@ impl ClusterState {
             builders: BuilderFacts::default(),
             dependencies: DependencyFacts::default(),
             fee_recipients: FeeRecipientCheck::default(),
+            splits: SplitFacts::default(),
         }
     }
 
@@ -453,6 +457,7 @@ impl ClusterState {
             ClusterEvent::SelfReport(operator, report) => {
                 if let Some(seat) = cluster.seats.get_mut(operator.position()) {
                     seat.self_report = report;
+                    self.splits.reported_by_trial.remove(&seat.number);
                 }
             }
             ClusterEvent::Ping(operator, rtt, inbound) => {

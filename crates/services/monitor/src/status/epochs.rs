@@ -2,6 +2,7 @@
 //!
 //! An active validator attests once per epoch. If it has no result when the epoch is over, this
 //! node didn't know about the duty or was offline, and the caller has to search the chain for it.
+//! From Izar on, most validators have no duty in an epoch, and that search has to find out which do.
 //!
 //! A *pause* is a time in which this node wasn't running or the computer was asleep. In a *wait*,
 //! the node is running, but doesn't sign on purpose.
@@ -214,7 +215,7 @@ impl EpochCheck {
 
         let mut epoch = next;
         while epoch < current && is_over(epoch) {
-            if !spec.has_bls_duties_in(epoch) {
+            if !spec.has_duties_in(epoch) {
                 epoch = epoch.next();
                 continue;
             }
@@ -237,6 +238,7 @@ impl EpochCheck {
             match found.last_mut() {
                 Some(last)
                     if last.epochs.end().next() == epoch
+                        && epoch != spec.bls_horizon()
                         && last.validators == validators
                         && last.away == away
                         && away.is_some() =>

@@ -1,7 +1,9 @@
 //! Tracks each validator's tenure: the slots in which a committee is responsible for it. Duties
-//! outside the tenure count as neither done nor missed.
+//! outside the tenure count as neither done nor missed. From Izar on, a tenure also needs a split of
+//! the validator's key.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use hearth_api::cluster::ValidatorDetail;
 use hearth_api::duty::OnChain;
@@ -21,6 +23,10 @@ pub(super) struct Tenures {
     /// Each validator's tenure. If this is `None`, all duties count: either the validators never
     /// change, or their indexes aren't known yet.
     by_index: Option<BTreeMap<ValidatorIndex, Tenure>>,
+    /// The first slot of Izar, if it's scheduled.
+    pub(super) izar: Option<Slot>,
+    /// The slots from each validator's first split to its last.
+    splits: BTreeMap<ValidatorIndex, Range<Slot>>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -67,8 +73,20 @@ impl Tenures {
         self.by_index = Some(tenures);
     }
 
+    /// Notes that a split signs for a validator in these slots. That's remembered when the split is
+    /// destroyed, because the results of its last duties arrive later.
+    pub(super) fn add_split(&mut self, validator: ValidatorIndex, slots: Range<Slot>) {
+        let known = self.splits.entry(validator).or_insert_with(|| slots.clone());
+        *known = known.start.min(slots.start)..known.end.max(slots.end);
+    }
+
     /// Whether a duty of a validator in this slot counts.
     pub(super) fn covers(&self, validator: ValidatorIndex, slot: Slot) -> bool {
+        let needs_split = self.izar.is_some_and(|izar| izar <= slot);
+        if needs_split && !self.splits.get(&validator).is_some_and(|slots| slots.contains(&slot)) {
+            return false;
+        }
+
         let Some(tenures) = &self.by_index else { return true };
         let tenure = tenures.get(&validator);
         tenure.is_some_and(|tenure| {

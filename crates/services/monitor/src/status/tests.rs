@@ -654,4 +654,5 @@ async fn frequent_events_share_an_update_and_others_get_one_at_once() {
     );
 }
 
+mod izar;
 mod payloads;

@@ -2,6 +2,7 @@
 //! computer that sleeps every night has one continuous alert, and not a new one each morning.
 
 use hearth_api::alerts::{AlertKind, Severity};
+use hearth_text::text;
 use hearth_types::MINUTE_MS;
 
 use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding};
@@ -32,12 +33,30 @@ pub struct Absence {
     pub unknown: u32,
     /// How many attestations from this period the node is still looking for on the chain.
     pub open: u32,
+    /// For how many of its epochs from Izar on the node doesn't know whether they had duties.
+    pub unknown_epochs: u32,
+}
+
+/// Says what an absence has cost, as a sentence without its full stop.
+pub(super) fn describe_result(missed: u32, unknown: u32, unknown_epochs: u32) -> String {
+    let known = match (missed, unknown) {
+        (0, 0) if unknown_epochs > 0 => text!("alert.nodeAway.noneFound"),
+        (0, 0) => text!("alert.nodeAway.allDone"),
+        (missed, 0) => text!("alert.nodeAway.missed", n = missed),
+        (0, unknown) => text!("alert.nodeAway.unknown", n = unknown),
+        (missed, unknown) => text!("alert.nodeAway.missedAndUnknown", n = missed, unknown),
+    };
+    match unknown_epochs {
+        0 => known,
+        n => text!("alert.nodeAway.unknownEpochs", known, n),
+    }
 }
 
 /// Checks whether the latest absence deserves an alert. `clock_error_ms` is how far off the
 /// computer's clock is.
 pub(super) fn finding(now_ms: u64, absence: Option<Absence>, clock_error_ms: u64) -> Finding {
-    let Absence { from_ms, until_ms, asleep, missed, unknown, open } = absence.unwrap_or_default();
+    let Absence { from_ms, until_ms, asleep, missed, unknown, open, unknown_epochs } =
+        absence.unwrap_or_default();
     let away_ms = until_ms.saturating_sub(from_ms);
     let minutes = away_ms / MINUTE_MS;
     let since_return_ms = now_ms.saturating_sub(until_ms);
@@ -45,7 +64,9 @@ pub(super) fn finding(now_ms: u64, absence: Option<Absence>, clock_error_ms: u64
     let verdict = match absence {
         None => AlertVerdict::Good,
         Some(_) if since_return_ms > ALERT_DURATION_MS => AlertVerdict::Good,
-        Some(_) if open > 0 && since_return_ms < RESULT_TIMEOUT_MS => AlertVerdict::Unknown,
+        Some(_) if (open > 0 || unknown_epochs > 0) && since_return_ms < RESULT_TIMEOUT_MS => {
+            AlertVerdict::Unknown
+        }
         Some(_) if minutes >= AWAY_MINUTES || missed >= AWAY_MISSES => AlertVerdict::Bad,
         // A short absence neither raises an alert nor ends the alert about an earlier one.
         Some(_) => AlertVerdict::Unknown,
@@ -57,8 +78,12 @@ pub(super) fn finding(now_ms: u64, absence: Option<Absence>, clock_error_ms: u64
     Finding {
         cause: Cause::NodeAway,
         cluster: None,
-        kind: AlertKind::NodeAway { minutes, asleep, missed, unknown },
-        severity: if missed + unknown > 0 { Severity::Warning } else { Severity::Info },
+        kind: AlertKind::NodeAway { minutes, asleep, missed, unknown, unknown_epochs },
+        severity: if missed.max(unknown).max(unknown_epochs) > 0 {
+            Severity::Warning
+        } else {
+            Severity::Info
+        },
         verdict,
         delays: AT_ONCE,
         explained: may_be_clock_jump,

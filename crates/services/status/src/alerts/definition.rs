@@ -56,6 +56,8 @@ pub(super) enum End {
 pub(crate) enum Steps<'a> {
     /// The suggested action is the only step.
     Action,
+    /// The same, with a link to the cluster's splits.
+    Split,
     Refuses {
         reason: &'a str,
     },
@@ -108,6 +110,8 @@ pub(crate) enum CostOfWaiting {
     Upgrade,
     /// All duties stop at Izar, which exits the validators.
     Izar,
+    /// From Izar on, a validator pays penalties while too few operators can sign with a split.
+    Split,
     /// Izar locks the stake for good.
     LockedStake,
     /// Someone else can hold a validator's key, or its stake, from Izar on.

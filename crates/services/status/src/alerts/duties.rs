@@ -4,11 +4,14 @@
 //! low, or when a single block or its self-built payload is lost. Misses don't count during a
 //! planned pause, or for a *stopped* validator, which the cluster deliberately doesn't sign for
 //! because another client does.
+//!
+//! From Izar on, most validators rarely have a duty, and each is worth that much more. A miss without
+//! a success near it then starts the alert, which ends after a day if no duty follows.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hearth_api::duty::{DutyRecord, DutyStage, OnChain};
-use hearth_types::{DutyKind, Slot, ValidatorIndex};
+use hearth_types::{DAY_MS, DutyKind, Slot, ValidatorIndex};
 
 use super::engine::AlertVerdict;
 
@@ -90,9 +93,30 @@ pub(super) struct DutyTracker {
     excused_until_ms: Option<u64>,
     /// The stopped validators, which miss their duties on purpose.
     stopped: BTreeSet<ValidatorIndex>,
+    /// Whether most epochs may have no duty, as after Izar.
+    has_rare_duties: bool,
 }
 
 impl DutyTracker {
+    pub(super) const fn set_rare_duties(&mut self, are_rare: bool) {
+        self.has_rare_duties = are_rare;
+    }
+
+    /// Whether this kind of duty counts. After Izar, the others earn nothing, and a split skips some
+    /// of them by design.
+    pub(super) const fn counts(&self, kind: DutyKind) -> bool {
+        !self.has_rare_duties || matches!(kind, DutyKind::Attester | DutyKind::Proposer)
+    }
+
+    /// Until when a problem is known to have lasted. Silence only counts if duties were due in it.
+    pub(super) fn observed_until(&self, now_ms: u64) -> u64 {
+        if self.has_rare_duties { self.latest_ms() } else { now_ms }
+    }
+
+    fn latest_ms(&self) -> u64 {
+        self.recent.back().map_or(0, |(due, _)| *due)
+    }
+
     /// Records the result of a duty. `validators` is empty if they are unknown.
     pub(super) fn record(
         &mut self,
@@ -241,9 +265,17 @@ impl DutyTracker {
     /// Drops old results, and decides whether the remaining ones need an alert.
     ///
     /// The window ends at the latest duty and not at the current time, so the result can't improve
-    /// without new duties.
-    pub(super) fn verdict(&mut self, window_ms: u64) -> AlertVerdict {
-        let latest_ms = self.recent.back().map_or(0, |(due, _)| *due);
+    /// without new duties, unless those are rare.
+    pub(super) fn verdict(&mut self, now_ms: u64, window_ms: u64) -> AlertVerdict {
+        let latest_ms = self.latest_ms();
+        if self.has_rare_duties && now_ms.saturating_sub(latest_ms) > DAY_MS {
+            self.recent.clear();
+            self.streaks.clear();
+            self.lost_block_ms = None;
+            self.missed = 0;
+            return AlertVerdict::Good;
+        }
+
         while self.recent.front().is_some_and(|(due, _)| due.saturating_add(window_ms) < latest_ms)
         {
             self.recent.pop_front();
@@ -260,7 +292,9 @@ impl DutyTracker {
         let has_bad_streak = self.streaks.values().any(|streak| streak.is_bad);
         self.lost_block_ms.take_if(|due| due.saturating_add(window_ms) < latest_ms);
 
+        let is_rare_miss = self.has_rare_duties && missed > 0 && missed == all;
         let verdict = if has_bad_streak
+            || is_rare_miss
             || self.lost_block_ms.is_some()
             || (missed >= MIN_MISSES && success_percent < TOO_FEW_PERCENT)
         {

@@ -33,6 +33,7 @@ use super::own_part::customer_findings;
 use super::registrations::{self, KeyCause};
 use super::rejections::Rejected;
 use super::signatures::SignatureTracker;
+use super::splits::{SplitCause, SplitCheck};
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{new_rules_finding, not_ready_finding};
@@ -128,6 +129,8 @@ pub(super) enum Cause {
     NoFinality,
     NewRules,
     Key(Option<ClusterId>, KeyCause),
+    Split(ClusterId, SplitCause),
+    BlockUnfit(ClusterId),
     ForkMissing,
     OperatorsLackFork(ClusterId),
     OperatorsNotReady(ClusterId),
@@ -222,6 +225,10 @@ impl AlertEngine {
         }
 
         let tracker = self.duties.entry(duty.cluster).or_default();
+        if !tracker.counts(duty.kind) {
+            return;
+        }
+
         let stage = match (duty.mark(), &duty.outcome) {
             (Mark::Waiting, _) => return,
             (Mark::Done | Mark::Late, _) => {
@@ -510,7 +517,10 @@ impl AlertEngine {
             findings.push(fees_finding(cluster));
             findings.extend(self.fee_findings(now_ms, cluster, may_be_explained || is_pausing));
             findings.extend(change_findings(cluster));
-            findings.push(not_ready_finding(view, cluster));
+            findings.push(not_ready_finding(view, cluster, &self.izar));
+            let proof_ms = proof_slots(epoch_ms / slot_ms.max(1)).saturating_mul(slot_ms);
+            let splits = SplitCheck { now_ms, view, cluster, plans: &self.izar, proof_ms };
+            findings.extend(splits.findings(may_be_explained));
             findings.extend(mixed_cluster_findings(now_ms, cluster));
             findings.push(unusable_config_finding(cluster));
             findings.push(builders_finding(cluster));
@@ -631,13 +641,16 @@ impl AlertEngine {
     ) {
         let cause = Cause::DutiesMissed(cluster.id);
         let since = self.tracks.get(&cause).and_then(Track::alert).map(|alert| alert.since_ms);
-        let lasting = since.map_or(0, |since| now_ms.saturating_sub(since));
-        let critical = lasting >= MISSED_CRITICAL_EPOCHS.saturating_mul(epoch_ms);
         let tracker = self.duties.entry(cluster.id).or_default();
+        tracker.set_rare_duties(cluster.signs_with_splits());
+
+        let lasting = since.map_or(0, |since| tracker.observed_until(now_ms).saturating_sub(since));
+        let critical = lasting >= MISSED_CRITICAL_EPOCHS.saturating_mul(epoch_ms);
+
         findings.push(Finding {
             cause,
             cluster: Some(cluster.id),
-            verdict: tracker.verdict(MISSED_WINDOW_EPOCHS.saturating_mul(epoch_ms)),
+            verdict: tracker.verdict(now_ms, MISSED_WINDOW_EPOCHS.saturating_mul(epoch_ms)),
             kind: AlertKind::DutiesMissed {
                 missed: tracker.missed(),
                 lost_payload: tracker.lost_payload(),

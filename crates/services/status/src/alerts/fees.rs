@@ -1,6 +1,6 @@
-//! Alerts about proposer preferences, and about blocks that paid the wrong fee recipient. *Proposer
-//! preferences* are the fee recipient and gas limit that a validator signs ahead of its block,
-//! starting with the Gloas fork. The operators have to sign the same values.
+//! Alerts about proposer preferences, and about blocks that don't fit or paid the wrong fee
+//! recipient. *Proposer preferences* are the fee recipient and gas limit that a validator signs
+//! ahead of its block, starting with the Gloas fork. The operators have to sign the same values.
 //!
 //! Blocks are rare, so each alert stays for a day, unless a later proposal shows that the problem
 //! is gone.
@@ -34,6 +34,8 @@ pub enum FeeEvent {
         /// Whether a beacon node accepted them.
         is_published: bool,
     },
+    /// The beacon node has built a block, which may not fit this version's draft of the fork.
+    BlockBuilt { fits: bool },
     /// The block paid another address.
     WrongRecipient {
         /// The address in the block.
@@ -50,6 +52,8 @@ pub(super) struct FeeTracker {
     /// The slot of a block that had no preferences.
     missing: Evidence<Slot>,
     wrong_recipient: Evidence<Payment>,
+    /// The slot of a block that didn't fit.
+    unfit: Evidence<Slot>,
 }
 
 /// What the latest proposals have shown about one problem.
@@ -161,6 +165,10 @@ impl AlertEngine {
             FeeEvent::PreferencesFinished { is_published } => {
                 tracker.finish_preferences(slot, is_published)
             }
+            FeeEvent::BlockBuilt { fits: true } => tracker.unfit = Evidence::Fine,
+            FeeEvent::BlockBuilt { fits: false } => {
+                tracker.unfit = Evidence::Problem { seen_ms, facts: slot }
+            }
             FeeEvent::WrongRecipient { paid, expected } => {
                 let facts = Payment {
                     slot: slot.get(),
@@ -179,7 +187,7 @@ impl AlertEngine {
         now_ms: u64,
         cluster: &ClusterView,
         is_down: bool,
-    ) -> [Finding; 3] {
+    ) -> [Finding; 4] {
         let id = cluster.id;
         let has_missing_alert = self.has_alert(&Cause::PreferencesMissing(id));
         let tracker = self.fees.entry(id).or_default();
@@ -216,6 +224,12 @@ impl AlertEngine {
                 AlertKind::PreferencesMissing { slot: tracker.missing.facts().get() },
                 severity_without_preferences,
                 tracker.missing.verdict(now_ms, self.tracks.get(&Cause::PreferencesMissing(id))),
+            ),
+            finding(
+                Cause::BlockUnfit(id),
+                AlertKind::BlockUnfit { slot: tracker.unfit.facts().get() },
+                Severity::Warning,
+                tracker.unfit.verdict(now_ms, self.tracks.get(&Cause::BlockUnfit(id))),
             ),
             finding(
                 Cause::WrongFeeRecipient(id),

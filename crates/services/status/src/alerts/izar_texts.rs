@@ -47,14 +47,14 @@ pub(super) fn foreign_key(n: u32, names: &[String]) -> Definition<'static> {
     }
 }
 
-pub(super) fn no_signer(n: u32, reason: &str) -> Definition<'static> {
+pub(super) fn no_signer(n: u32, reason: &str, can_split: bool) -> Definition<'static> {
+    let (action, steps) = if can_split {
+        (text!("alert.izarNoSigner.splitAction"), Steps::Split)
+    } else {
+        (text!("alert.izarNoSigner.action"), Steps::Action)
+    };
     let title = text!("alert.izarNoSigner.title", n);
-    row(
-        title,
-        reason.to_owned(),
-        text!("alert.izarNoSigner.action"),
-        text!("condition.izarNoSigner"),
-    )
+    Definition { steps, ..row(title, reason.to_owned(), action, text!("condition.izarNoSigner")) }
 }
 
 pub(super) fn transaction_pending(n: u32, is_late: bool) -> Definition<'static> {

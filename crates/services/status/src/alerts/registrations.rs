@@ -2,7 +2,6 @@
 //! validators on SSV Network.
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_api::izar::who_signs;
 use hearth_types::{DAY_MS, MINUTE_MS};
 
 use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
@@ -91,13 +90,17 @@ impl Check<'_> {
     }
 
     fn no_signer(&self) -> Finding {
-        let obstacle = self.group.obstacle.as_ref();
-        // Until Izar has a date, a cluster that could use the key can only wait for an update.
-        let can_wait = obstacle.is_none() && self.plans.izar_ms.is_none();
+        let lacks_signer = |plan: &Plan| plan.outlook == Outlook::NoSigner;
+        let first = self.group.validators.iter().find(|plan| lacks_signer(plan));
+        let reason = first.map(|plan| self.group.describe_missing_signer(plan)).unwrap_or_default();
+        let can_split = first.is_some_and(|plan| self.group.can_split(plan));
+
+        // A split starts at Izar, so there's nothing to do until that has a date.
+        let can_wait = self.group.obstacle.is_none() && self.plans.izar_ms.is_none();
         self.finding(
             KeyCause::NoSigner,
-            |plan| plan.outlook == Outlook::NoSigner,
-            |validators| AlertKind::IzarNoSigner { validators, reason: who_signs(obstacle) },
+            lacks_signer,
+            |validators| AlertKind::IzarNoSigner { validators, reason, can_split },
             if can_wait { Severity::Info } else { self.urgency(self.plans.izar_ms) },
         )
     }

@@ -1,5 +1,6 @@
 //! Tracks which operators signed a cluster's latest attestations. This is the evidence for each
-//! operator's state, and for the alert about an operator that is online but not signing.
+//! operator's state, and for the alert about an operator that is online but not signing. After
+//! Izar, when attestations are rare, each trial signature counts like one.
 //!
 //! A *seat* is one operator's place in the cluster. A *self-report* is an operator's own statement
 //! that it isn't signing at the moment. A *drill* is a deliberate failure test, in which an
@@ -12,6 +13,7 @@ use hearth_api::drill::{DrillKind, DrillView};
 use hearth_api::duty::DutyRecord;
 use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
+use hearth_api::xmss_splits::TrialView;
 use hearth_text::text;
 use hearth_types::{DutyKind, MINUTE_MS, ShareIndex};
 
@@ -44,6 +46,8 @@ pub(super) struct SignatureTracker {
     needed: u8,
     /// Latest reason why this node's signer refused.
     refused: Option<String>,
+    /// The time of the latest trial signature that has been counted.
+    trial_ms: Option<u64>,
 }
 
 /// A position in the cluster's sequence of signed attestation duties.
@@ -135,30 +139,53 @@ impl SignatureTracker {
     /// Records who signed a finished duty. Only attestations count. A duty without any signature is
     /// no evidence for or against any operator.
     pub(super) fn record_signers(&mut self, duty: &DutyRecord) {
-        if duty.kind != DutyKind::Attester {
+        if duty.kind == DutyKind::Attester {
+            self.record(duty.due_ms, &duty.signers, &[]);
+        }
+    }
+
+    /// Counts a trial signature, unless that has been done. An operator that answered in vain isn't
+    /// blamed, because the wrong parts may be another's.
+    fn record_trial(&mut self, trial: &TrialView) {
+        if self.trial_ms.replace(trial.at_ms) == Some(trial.at_ms) {
             return;
         }
-        self.attempted_ms = duty.due_ms;
-        if duty.signers.is_empty() {
+
+        let numbers = |proven: bool| {
+            let operators = trial.operators.iter().filter(|operator| operator.proven == proven);
+            Vec::from_iter(operators.map(|operator| operator.number))
+        };
+        self.record(trial.at_ms, &numbers(true), &numbers(false));
+    }
+
+    /// Records a signature that was due at `due_ms`. It's no evidence about the `excused` operators.
+    fn record(&mut self, due_ms: u64, signers: &[u8], excused: &[u8]) {
+        self.attempted_ms = due_ms;
+        if signers.is_empty() {
             return;
         }
 
         self.signed_duties = self.signed_duties.wrapping_add(1);
-        self.latest_ms = duty.due_ms;
+        self.latest_ms = due_ms;
+
         // Operators that were added before the first duty take their baseline time from it.
         let unknown = self.operators.values_mut().filter(|operator| operator.baseline.due_ms == 0);
-        unknown.for_each(|operator| operator.baseline.due_ms = duty.due_ms);
+        unknown.for_each(|operator| operator.baseline.due_ms = due_ms);
 
         // Count the duty as skipped for everyone, and then reset the count of those who signed it.
-        for operator in self.operators.values_mut().filter(|operator| !operator.had_report) {
-            operator.skipped = operator.skipped.saturating_add(1);
+        for (number, operator) in &mut self.operators {
+            if excused.contains(number) {
+                operator.baseline.signed_duties = operator.baseline.signed_duties.wrapping_add(1);
+            } else if !operator.had_report {
+                operator.skipped = operator.skipped.saturating_add(1);
+            }
         }
         let current = self.position();
-        for number in &duty.signers {
+        for number in signers {
             let operator = self.operators.entry(*number).or_insert(Operator::new(current));
             operator.baseline = current;
             operator.silent = false;
-            operator.signed_ms = Some(duty.due_ms);
+            operator.signed_ms = Some(due_ms);
             operator.skipped = 0;
             operator.unheard = 0;
         }
@@ -211,11 +238,12 @@ impl SignatureTracker {
         let evidence = |seat: &OperatorStatus| match cluster.stage {
             _ if seat.me && cluster.refuses.is_some() => Signatures::Missing,
             ClusterStage::Exited => Signatures::NotDue,
+            _ if sits_out(cluster, seat, now_ms) => Signatures::Missing,
             // A cluster that is still queued has no signatures due, so a connection is enough. SSV
             // committees are excluded, because gossip has no connection that could show an idle
             // operator.
             ClusterStage::Queued if !cluster.has(Feature::OperatorKey) => Signatures::NotDue,
-            _ => match self.signatures(seat, now_ms.saturating_sub(proof_ms)) {
+            _ => match self.signatures(cluster, seat, now_ms.saturating_sub(proof_ms)) {
                 Signatures::Awaited if has_stopped_attesting => Signatures::NotDue,
                 signatures => signatures,
             },
@@ -235,7 +263,12 @@ impl SignatureTracker {
     }
 
     /// What the signatures show about an operator. Signatures before `oldest_ms` don't count.
-    fn signatures(&self, seat: &OperatorStatus, oldest_ms: u64) -> Signatures {
+    fn signatures(
+        &self,
+        cluster: &ClusterView,
+        seat: &OperatorStatus,
+        oldest_ms: u64,
+    ) -> Signatures {
         let Some(operator) = self.operators.get(&seat.number) else { return Signatures::Awaited };
         // Only a signature since the operator last disconnected counts as proof.
         let proven_at_ms =
@@ -246,8 +279,8 @@ impl SignatureTracker {
             ABSENT_AFTER.. => Signatures::Missing,
             1.. if is_outdated => Signatures::Missing,
             // This node needs no proof about itself, because it knows when something keeps it from
-            // signing.
-            0 if seat.me => Signatures::Recent,
+            // signing. That doesn't hold for a split, whose parts it can't check alone.
+            0 if seat.me && !cluster.signs_with_splits() => Signatures::Recent,
             0 if proven_at_ms == Some(self.attempted_ms) && !is_outdated => Signatures::Recent,
             _ => Signatures::Awaited,
         }
@@ -265,6 +298,10 @@ impl SignatureTracker {
         cluster.silent = false;
         if cluster.stage == ClusterStage::Exited {
             return;
+        }
+
+        if let Some(trial) = cluster.trial_after_izar() {
+            self.record_trial(trial);
         }
 
         let current = self.position();
@@ -310,6 +347,12 @@ impl SignatureTracker {
             }
         }
     }
+}
+
+/// Whether an operator's signer has said in the latest trial that it signs no attestations now.
+fn sits_out(cluster: &ClusterView, seat: &OperatorStatus, now_ms: u64) -> bool {
+    let mut operators = cluster.trial_after_izar().into_iter().flat_map(|trial| &trial.operators);
+    operators.any(|operator| operator.number == seat.number && operator.sits_out_at(now_ms))
 }
 
 /// Whether a running drill keeps this operator from signing. The `Unplug` drill only disconnects

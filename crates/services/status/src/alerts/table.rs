@@ -22,9 +22,10 @@ use super::forks::operators_text;
 use super::izar_texts;
 use super::node::KEEPS_EXITING;
 use super::rejections::FLOOD_CONNECTIONS_PER_MINUTE;
+use super::split_texts;
 use super::upgrade_texts::{
-    date, new_rules_action, new_rules_text, new_rules_title, not_ready_text, upgrade_cost,
-    upgrade_name,
+    self, date, new_rules_action, new_rules_text, new_rules_title, not_ready_action,
+    not_ready_text, upgrade_cost, upgrade_name,
 };
 use super::upgrades::NEW_RULES_CRITICAL_DAYS;
 use crate::checks::{
@@ -132,17 +133,12 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: CostOfWaiting::Spare,
             recall: Recall::Measured,
         },
-        AlertKind::NodeAway { minutes, asleep, missed, unknown } => {
+        AlertKind::NodeAway { minutes, asleep, missed, unknown, unknown_epochs } => {
             let time = match (minutes / 60, minutes % 60) {
                 (0, minutes) => text!("time.minutes", minutes),
                 (hours, minutes) => text!("time.hours", hours, minutes),
             };
-            let result = match (missed, unknown) {
-                (0, 0) => text!("alert.nodeAway.allDone"),
-                (missed, 0) => text!("alert.nodeAway.missed", n = missed),
-                (0, unknown) => text!("alert.nodeAway.unknown", n = unknown),
-                (missed, unknown) => text!("alert.nodeAway.missedAndUnknown", n = missed, unknown),
-            };
+            let result = super::away::describe_result(*missed, *unknown, *unknown_epochs);
             let (title, action) = if *asleep {
                 (text!("alert.nodeAway.slept", time), text!("alert.nodeAway.sleptAction"))
             } else {
@@ -562,9 +558,18 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
         AlertKind::IzarForeignKey { validators, names } => {
             izar_texts::foreign_key(*validators, names)
         }
-        AlertKind::IzarNoSigner { validators, reason } => {
-            izar_texts::no_signer(*validators, reason)
+        AlertKind::IzarNoSigner { validators, reason, can_split } => {
+            izar_texts::no_signer(*validators, reason, *can_split)
         }
+        AlertKind::SplitEnding { validators, until_ms } => {
+            split_texts::ending(*validators, *until_ms)
+        }
+        AlertKind::SplitOffered { name, .. } => split_texts::offered(name),
+        AlertKind::SplitTableMissing { reason } => split_texts::table_missing(reason.as_deref()),
+        AlertKind::SplitsUnavailable { reason } => split_texts::unavailable(reason),
+        AlertKind::SplitKeyDiffers { validators } => split_texts::key_differs(*validators),
+        AlertKind::SplitTrialFails => split_texts::trial_fails(),
+        AlertKind::BlockUnfit { slot } => upgrade_texts::block_unfit(*slot),
         AlertKind::IzarTransactionPending { validators, is_late } => {
             izar_texts::transaction_pending(*validators, *is_late)
         }
@@ -575,7 +580,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
                 date = date(*from_ms)
             ),
             text: not_ready_text(outdated, *attests),
-            action: Some(text!("alert.notReady.action")),
+            action: Some(not_ready_action(upgrade.as_deref())),
             rule: Rule::when(text!("condition.notReady")),
             steps: Steps::Action,
             waiting: if *attests { CostOfWaiting::UpgradeBlocks } else { CostOfWaiting::Upgrade },

@@ -3,14 +3,8 @@
 use hearth_text::{listed, text};
 use hearth_types::IZAR;
 
-use super::definition::CostOfWaiting;
-
-/// Date and time in UTC, because operators in other countries get the same alert.
-pub fn date(at_ms: u64) -> String {
-    let at =
-        i64::try_from(at_ms).ok().and_then(|at_ms| jiff::Timestamp::from_millisecond(at_ms).ok());
-    at.unwrap_or(jiff::Timestamp::MAX).strftime("%Y-%m-%d %H:%M UTC").to_string()
-}
+use super::definition::{CostOfWaiting, Definition, End, Recall, Rule, Steps};
+pub(super) use crate::date::utc_date as date;
 
 /// An upgrade's name as it goes before the word "upgrade", or a general word if it's unknown.
 pub(super) fn upgrade_name(upgrade: Option<&str>) -> String {
@@ -50,7 +44,7 @@ pub(super) fn new_rules_action(
     checked: bool,
     upgrade: Option<&str>,
 ) -> String {
-    if upgrade == Some(IZAR) && release.is_none() {
+    if upgrade == Some(IZAR) {
         return text!("alert.networkUpgrade.izarAction");
     }
 
@@ -59,7 +53,7 @@ pub(super) fn new_rules_action(
         None if checked => text!("alert.networkUpgrade.noRelease"),
         None => text!("alert.networkUpgrade.unchecked"),
     };
-    if upgrade == Some(IZAR) { update } else { text!("alert.networkUpgrade.exit", update) }
+    text!("alert.networkUpgrade.exit", update)
 }
 
 /// Describes which operators aren't ready for an upgrade. `attests` says whether the cluster can
@@ -70,5 +64,26 @@ pub(super) fn not_ready_text(outdated: &[String], attests: bool) -> String {
         text!("alert.notReady.fewerSpare", names)
     } else {
         text!("alert.notReady.stops", names)
+    }
+}
+
+pub(super) fn not_ready_action(upgrade: Option<&str>) -> String {
+    if upgrade == Some(IZAR) {
+        text!("alert.notReady.izarAction")
+    } else {
+        text!("alert.notReady.action")
+    }
+}
+
+pub(super) fn block_unfit(slot: u64) -> Definition<'static> {
+    Definition {
+        title: text!("alert.blockUnfit.title"),
+        text: text!("alert.blockUnfit.text", slot),
+        action: Some(text!("alert.blockUnfit.action")),
+        rule: Rule::when(text!("condition.blockUnfit"))
+            .ends(End::Stated(text!("rule.endsWithFittingBlock"))),
+        steps: Steps::Action,
+        waiting: CostOfWaiting::UpgradeBlocks,
+        recall: Recall::Settled,
     }
 }

@@ -7,6 +7,7 @@ use hearth_types::{DAY_MS, ForkName, IZAR, MINUTE_MS, fork_title, operators_need
 
 use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding};
 use crate::fork_support::supports_fork;
+use crate::izar_plans::IzarPlans;
 
 /// An alert becomes critical this many days before the upgrade.
 pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
@@ -18,11 +19,13 @@ pub(super) const CLIENT_DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 5 * MIN
 
 /// The finding for the first network upgrade that this version doesn't support, or else for Izar.
 pub(super) fn new_rules_finding(now_ms: u64, view: &NodeView, network: &NetworkView) -> Finding {
-    // Each validator that needs something for Izar has its own alert, so that one is only a notice.
-    let is_notice = network.unknown_from_ms.is_none() && network.izar_from_ms.is_some();
+    // Each validator that needs something for Izar has its own alert, so that one is only a notice,
+    // until the upgrade.
+    let izar_ms = network.izar_from_ms.filter(|from_ms| now_ms < *from_ms);
+    let is_notice = network.unknown_from_ms.is_none() && izar_ms.is_some();
     let updates = &view.node.updates;
     let release = updates.release.as_ref().filter(|release| release.has_next_fork && !is_notice);
-    let start_ms = network.unknown_from_ms.or(network.izar_from_ms);
+    let start_ms = network.unknown_from_ms.or(izar_ms);
     let from_ms = start_ms.unwrap_or(u64::MAX);
     let days = from_ms.saturating_sub(now_ms) / DAY_MS;
 
@@ -66,18 +69,31 @@ pub(super) const fn urgency(now_ms: u64, from_ms: u64) -> Severity {
 /// Checks for operators whose distributed validator clients lack a scheduled fork. Reports the
 /// first fork that would stop the cluster, or else the first that any operator lacks.
 ///
-/// Izar isn't checked, because it exits the validators whichever versions their operators run.
+/// Izar is only checked if the cluster is to keep a validator, because it exits the others whichever
+/// versions their operators run.
 ///
 /// Source: obol-gloas.md 3.
-pub(super) fn not_ready_finding(view: &NodeView, cluster: &ClusterView) -> Finding {
-    let gloas = fork_finding(cluster, ForkName::Gloas, cluster.gloas.from_ms);
-    let heze = fork_finding(cluster, ForkName::Heze, view.fork_start_ms(ForkName::Heze));
-
+pub(super) fn not_ready_finding(
+    view: &NodeView,
+    cluster: &ClusterView,
+    plans: &IzarPlans,
+) -> Finding {
+    let izar_ms = if plans.is_kept_in(cluster.id) { plans.izar_ms } else { None };
     let weight = |finding: &Finding| match finding.verdict {
         AlertVerdict::Bad => Some(finding.severity),
         _ => None,
     };
-    if weight(&heze) > weight(&gloas) { heze } else { gloas }
+
+    let mut worst = fork_finding(cluster, ForkName::Gloas, cluster.gloas.from_ms);
+    for (fork, from_ms) in
+        [(ForkName::Heze, view.fork_start_ms(ForkName::Heze)), (ForkName::Izar, izar_ms)]
+    {
+        let finding = fork_finding(cluster, fork, from_ms);
+        if weight(&finding) > weight(&worst) {
+            worst = finding;
+        }
+    }
+    worst
 }
 
 /// The finding for one fork. `from_ms` is its start, if it's scheduled.
@@ -88,7 +104,10 @@ fn fork_finding(cluster: &ClusterView, fork: ForkName, from_ms: Option<u64>) -> 
 
     let operators = u8::try_from(cluster.seats.len()).unwrap_or(u8::MAX);
     let needed = usize::from(operators_needed(operators, cluster.threshold));
-    let attests = cluster.seats.len().saturating_sub(outdated.len()) >= needed;
+    // A split only becomes ready with all operators.
+    let awaits_split =
+        fork == ForkName::Izar && !cluster.accepted_splits().iter().any(|it| it.signing.is_ready);
+    let attests = cluster.seats.len().saturating_sub(outdated.len()) >= needed && !awaits_split;
 
     Finding {
         cause: Cause::OperatorsNotReady(cluster.id),

@@ -40,7 +40,13 @@ pub(super) fn activation<'a>(
         DepositStep::Elsewhere { .. } => return (Activation::Elsewhere, text!("task.elsewhere")),
         DepositStep::Vanished => return (Activation::NotFound, text!("task.vanished")),
         DepositStep::First { .. } if has_bls_ended(view) => {
-            return (Activation::NotFound, text!("task.notFoundAfterFork"));
+            let is_unknown = view.network.as_ref().is_some_and(|it| it.unknown_from_ms.is_some());
+            let text = if is_unknown {
+                text!("task.notFoundAfterFork")
+            } else {
+                text!("task.notFoundAfterIzar")
+            };
+            return (Activation::NotFound, text);
         }
         DepositStep::Unknown => return (Activation::Unknown, text!("task.depositUnknown")),
         DepositStep::Settling { .. } if view.node.lacks_finality => {

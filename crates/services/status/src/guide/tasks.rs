@@ -123,7 +123,12 @@ fn alert_task(alert: &Alert) -> OwnerTask {
         rank: if alert.severity == Severity::Critical { Critical } else { Warning },
         cluster: alert.cluster,
         text: format!("{}.", alert.title),
-        subject: Subject::Alert { code: alert.kind.code() },
+        subject: match alert.kind {
+            AlertKind::IzarNoSigner { can_split: true, .. }
+            | AlertKind::SplitEnding { .. }
+            | AlertKind::SplitOffered { .. } => Subject::Split,
+            _ => Subject::Alert { code: alert.kind.code() },
+        },
     }
 }
 
@@ -161,7 +166,7 @@ fn is_stopped(cluster: &ClusterView) -> bool {
 
 /// Whether Izar or an unknown fork has ended the cluster's duties. No operator is to blame then.
 fn is_stopped_by_fork(view: &NodeView, cluster: &ClusterView) -> bool {
-    cluster.refuses.is_some() && has_bls_ended(view)
+    cluster.refuses.is_some() && has_bls_ended(view) && !cluster.signs_with_splits()
 }
 
 fn absent_peers(cluster: &ClusterView) -> impl Iterator<Item = &OperatorStatus> {
@@ -393,6 +398,14 @@ fn peer_request_tasks(
         }
     }
 
+    let keys = cluster.splits.as_ref().and_then(|splits| splits.keys.as_ref());
+    let has_started = |seat: &&OperatorStatus| {
+        !seat.me && keys.is_some_and(|keys| keys.started_by.contains(&seat.number))
+    };
+    if let Some(operator) = cluster.seats.iter().find(has_started) {
+        add(Subject::Split, text!("task.split.compareKeys", name = operator.called_first()));
+    }
+
     let exits = inputs
         .validators_of(cluster)
         .iter()
@@ -442,8 +455,15 @@ fn key_share_tasks(cluster: &ClusterView, inputs: &GuideInputs) -> Vec<OwnerTask
     }
     match (keys.backed_up_ms, keys.tested_ms) {
         (None, None) => add(Subject::Backup, text!("task.backUp")),
+        _ if keys.lacks_split => add(Subject::Backup, text!("task.split.backUp")),
         (Some(_), None) => add(Subject::BackupTest, text!("task.testBackup")),
         (_, Some(_)) => {}
+    }
+    if !keys.lacks_split && !keys.old_split_backups.is_empty() {
+        add(
+            Subject::OldShares,
+            text!("task.split.oldBackups", paths = listed(&keys.old_split_backups)),
+        );
     }
     if keys.earlier.iter().any(|generation| generation.shares_to_destroy() > 0) {
         add(Subject::OldShares, text!("task.oldShares"));

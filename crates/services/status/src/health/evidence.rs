@@ -6,7 +6,7 @@ use hearth_api::feature::Feature;
 use hearth_api::health::{Health, HealthState};
 use hearth_api::self_report::IdleReason;
 use hearth_api::view::{ClusterView, OperatorStatus};
-use hearth_text::text;
+use hearth_text::{listed, text};
 
 use super::{HealthInputs, attendance};
 use crate::operator_state::{absence_sentence, misses_attestations};
@@ -24,7 +24,11 @@ pub(super) fn health_of(cluster: &ClusterView, facts: &HealthInputs) -> Health {
         {
             health.state = HealthState::Degraded;
             health.operators = Some(attendance::connected(online, cluster));
-            health.sentence = text!("health.unconfirmed", online, operators = facts.operators);
+            health.sentence = if cluster.signs_with_splits() {
+                text!("health.noTrial", online, operators = facts.operators)
+            } else {
+                text!("health.unconfirmed", online, operators = facts.operators)
+            };
             if let Some(action) = &facts.to_do {
                 health.state = HealthState::NeedsYou;
                 health.sentence = text!("health.actionNeeded", action);
@@ -60,6 +64,10 @@ pub(super) fn health_of(cluster: &ClusterView, facts: &HealthInputs) -> Health {
         _ => {}
     }
 
+    if matches!(health.state, HealthState::Healthy | HealthState::Degraded) {
+        add_sitting_out(&mut health, cluster);
+    }
+
     // The owner should know this before they restart the next operator.
     let looks_fine = matches!(health.state, HealthState::Healthy | HealthState::Degraded);
     if looks_fine && cluster.waiting_validators > 0 {
@@ -67,6 +75,27 @@ pub(super) fn health_of(cluster: &ClusterView, facts: &HealthInputs) -> Health {
         health.sentence.push_str(&text!("health.sitsOut", n = cluster.waiting_validators));
     }
     health
+}
+
+/// Names the operators whose signers skip some duties after Izar, to protect their leaves.
+fn add_sitting_out(health: &mut Health, cluster: &ClusterView) {
+    let Some(trial) = cluster.trial_after_izar() else { return };
+    let only_attests = |seat: &&OperatorStatus| {
+        seat.signs() && trial.operators.iter().any(|it| it.number == seat.number && it.only_attests)
+    };
+    let names =
+        Vec::from_iter(cluster.seats.iter().filter(only_attests).map(OperatorStatus::called));
+    if names.is_empty() {
+        return;
+    }
+
+    health.sentence.push(' ');
+    health.sentence.push_str(&text!("health.onlyAttests", names = listed(&names)));
+    if usize::from(health.here).saturating_sub(names.len()) < usize::from(cluster.needed) {
+        health.state = HealthState::Degraded;
+        health.sentence.push(' ');
+        health.sentence.push_str(&text!("health.noBlocks"));
+    }
 }
 
 /// Whether a cluster may still be signing with the help of operators whose execution client is

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use hearth_api::forks::built_in_gloas_ms;
-use hearth_api::izar::IzarChoice;
 use hearth_api::readiness::{OperatorReadiness, Readiness, UpgradeReadiness};
 use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_text::{listed, text};
 use hearth_types::{ForkName, IZAR};
 
-use crate::alerts::utc_date;
+use crate::date::utc_date;
 use crate::fork_support::{clients_have_fork, supports_fork, unique_name};
-use crate::izar_plans::{IzarPlans, has_target_dates};
+use crate::izar_plans::{Group, IzarPlans, has_target_dates};
 
 /// A state with its reason.
 type Verdict = (Readiness, String);
@@ -113,7 +112,8 @@ impl Upgrade {
 
     fn operators(&self, view: &NodeView, plans: &IzarPlans) -> Vec<OperatorReadiness> {
         let row = |name, (state, text)| OperatorReadiness { name, state, text };
-        let own = self.judge(self.own_software(plans), |from_ms| own_clients(view, from_ms));
+        let keeps = plans.groups.iter().any(Group::keeps_validator);
+        let own = self.judge(keeps, self.own_software(), |from_ms| own_clients(view, from_ms));
         let mut rows = vec![row(text!("ready.operator.me"), own)];
 
         let has_several = view.without_customers().count() > 1;
@@ -123,52 +123,55 @@ impl Upgrade {
                 if has_several {
                     name = text!("ready.operator.inCluster", name, cluster = cluster.name);
                 }
-                let software = self.peer_software(plans, cluster, seat);
-                rows.push(row(name, self.judge(software, |from_ms| peer_clients(seat, from_ms))));
+                let keeps = plans.is_kept_in(cluster.id);
+                let software = self.peer_software(keeps, cluster, seat);
+                rows.push(row(
+                    name,
+                    self.judge(keeps, software, |from_ms| peer_clients(seat, from_ms)),
+                ));
             }
         }
         rows
     }
 
     /// Combines the problem with an operator's distributed validator client, if there is one, with
-    /// that of its Ethereum clients. The worse one is reported.
+    /// that of its Ethereum clients. The worse one is reported. `keeps` is whether the operator is
+    /// to sign for a validator after Izar.
     fn judge(
         &self,
+        keeps: bool,
         software: Option<Verdict>,
         clients: impl Fn(u64) -> Option<Verdict>,
     ) -> Verdict {
         let clients = match self.from_ms {
             Some(from_ms) => clients(from_ms),
             // The automatic exit needs no update.
-            None if self.is_izar() => None,
+            None if self.is_izar() && !keeps => None,
             None => Some((Readiness::Unknown, text!("ready.clients.noDate"))),
         };
         let worst = clients.into_iter().chain(software).max_by_key(|(state, _)| *state);
         worst.unwrap_or_else(|| {
-            let text =
-                if self.is_izar() { text!("ready.untilIzar") } else { text!("ready.upToDate") };
+            let text = if self.is_izar() && !keeps {
+                text!("ready.untilIzar")
+            } else {
+                text!("ready.upToDate")
+            };
             (Readiness::Ready, text)
         })
     }
 
-    fn own_software(&self, plans: &IzarPlans) -> Option<Verdict> {
-        if self.is_izar() {
-            let keeps = plans.validators().any(|plan| plan.choice == Some(IzarChoice::Keep));
-            return keeps.then(|| (Readiness::NotReady, text!("izar.cannotSignYet")));
-        }
+    fn own_software(&self) -> Option<Verdict> {
         self.fork().is_none().then(|| (Readiness::NotReady, text!("ready.software.own")))
     }
 
     fn peer_software(
         &self,
-        plans: &IzarPlans,
+        keeps: bool,
         cluster: &ClusterView,
         seat: &OperatorStatus,
     ) -> Option<Verdict> {
         // At Izar, an operator's software only matters if the cluster is to keep a validator.
-        let group = plans.groups.iter().filter(|group| group.cluster == Some(cluster.id));
-        let mut validators = group.flat_map(|group| &group.validators);
-        if self.is_izar() && !validators.any(|plan| plan.choice == Some(IzarChoice::Keep)) {
+        if self.is_izar() && !keeps {
             return None;
         }
 

@@ -4,7 +4,7 @@ use hearth_api::izar::{IzarChoice, who_signs};
 use hearth_api::readiness::{IzarOption, Readiness, UpgradeReadiness};
 use hearth_text::{listed, text};
 
-use crate::alerts::utc_date;
+use crate::date::utc_date;
 use crate::izar_plans::{Group, GroupKind, IzarPlans, Outlook, Plan};
 
 /// The answer in one sentence. It names the upgrades that are in the worst `state`.
@@ -93,8 +93,12 @@ pub(super) fn outlook(plans: &IzarPlans, group: &Group, plan: &Plan) -> String {
         Outlook::ToRegister => text!("ready.outlook.toRegister", when = when()),
         Outlook::Registering => text!("ready.outlook.registering"),
         Outlook::NoSigner => {
-            text!("ready.outlook.noSigner", signer = who_signs(group.obstacle.as_ref()))
+            text!("ready.outlook.noSigner", signer = group.describe_missing_signer(plan))
         }
+        Outlook::Split(until_ms) if plans.has_begun => {
+            text!("ready.outlook.signs", date = utc_date(*until_ms))
+        }
+        Outlook::Split(until_ms) => text!("ready.outlook.split", date = utc_date(*until_ms)),
         Outlook::Solo => text!("ready.outlook.solo"),
         Outlook::Exits if plans.has_begun => text!("ready.outlook.exited"),
         Outlook::Exits => text!("ready.outlook.exits"),

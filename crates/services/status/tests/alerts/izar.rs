@@ -17,16 +17,16 @@ use hearth_types::{DAY_MS, MINUTE_MS, ValidatorIndex, ValidatorPubkey};
 use super::{CLUSTER, Owner};
 
 /// 2027-02-07 08:00 UTC.
-const IZAR_MS: u64 = 1_801_987_200_000;
+pub(super) const IZAR_MS: u64 = 1_801_987_200_000;
 const DEADLINE_MS: u64 = IZAR_MS - 4 * DAY_MS;
 /// 2027-01-10 08:00 UTC.
 pub(super) const NOW_MS: u64 = IZAR_MS - 28 * DAY_MS;
-const KEY: ValidatorPubkey = ValidatorPubkey::new([0xab; 48]);
+pub(super) const KEY: ValidatorPubkey = ValidatorPubkey::new([0xab; 48]);
 
 /// A node on mainnet with one validator, which has a withdrawal address and no registration.
 pub(super) struct Staker {
     pub(super) owner: Owner,
-    validator: ValidatorDetail,
+    pub(super) validator: ValidatorDetail,
     pub(super) choice: Option<IzarChoice>,
 }
 
@@ -65,7 +65,7 @@ impl Staker {
         Self { owner, validator, choice: None }
     }
 
-    fn with_izar(choice: Option<IzarChoice>, stage: KeyStage) -> Self {
+    pub(super) fn with_izar(choice: Option<IzarChoice>, stage: KeyStage) -> Self {
         let mut staker = Self { choice, ..Self::new() };
         staker.schedule("Izar", IZAR_MS);
         staker.owner.view.network.as_mut().unwrap().izar_from_ms = Some(IZAR_MS);
@@ -81,7 +81,7 @@ impl Staker {
         beacon.fork_names.insert(from_ms, name.into());
     }
 
-    fn status(&mut self) -> &mut KeyStatus {
+    pub(super) fn status(&mut self) -> &mut KeyStatus {
         &mut self.owner.view.node.stake.keys.validators[0]
     }
 
@@ -89,7 +89,7 @@ impl Staker {
         self.choice.map(|choice| (KEY, choice)).into_iter().collect()
     }
 
-    fn plans(&self) -> IzarPlans {
+    pub(super) fn plans(&self) -> IzarPlans {
         let validators = [(CLUSTER, std::slice::from_ref(&self.validator))].into();
         IzarPlans::new(&self.owner.view, &validators, &self.choices())
     }
@@ -98,7 +98,7 @@ impl Staker {
         readiness(&self.owner.view, &self.plans())
     }
 
-    fn shown(&self) -> IzarValidator {
+    pub(super) fn shown(&self) -> IzarValidator {
         self.reply().groups.remove(0).validators.remove(0)
     }
 
@@ -115,14 +115,18 @@ impl Staker {
     }
 
     fn task(&self) -> Option<String> {
-        let mut judged = judge(self.owner.view.clone());
+        self.task_about(&TaskSubject::Izar)
+    }
+
+    pub(super) fn task_about(&self, subject: &TaskSubject) -> Option<String> {
+        let mut judged = judge(self.owner.published());
         judged.guide(&GuideInputs {
             owner: &OwnerFacts { izar: self.choices(), ..OwnerFacts::default() },
             after_reboot: None,
             validators: [(CLUSTER, std::slice::from_ref(&self.validator))].into(),
         });
         let mut tasks = judged.into_view().node.tasks?.into_iter();
-        Some(tasks.find(|task| task.subject == TaskSubject::Izar)?.text)
+        Some(tasks.find(|task| task.subject == *subject)?.text)
     }
 }
 
@@ -276,7 +280,7 @@ fn only_the_user_can_end_the_alert_about_a_foreign_key() {
 #[test]
 fn key_without_a_signer_is_a_notice_only_while_the_cluster_could_still_use_it() {
     for (client, severity, reason) in [
-        ("hearth", Info, "This version of Hearth can't sign"),
+        ("hearth", Info, "The cluster has no split of the key"),
         ("charon", Warning, "because of the software run by operator 2"),
     ] {
         let mut staker = Staker::new();

@@ -23,6 +23,7 @@ mod readiness;
 mod restarts;
 mod runbooks;
 mod safe;
+mod splits;
 mod stake;
 mod upgrades;
 

@@ -89,12 +89,24 @@ fn operator_is_only_ready_if_all_of_its_clients_are_known_to_be() {
 }
 
 #[test]
-fn cluster_that_is_to_keep_a_validator_is_not_ready_for_izar() {
+fn cluster_that_is_to_keep_a_validator_needs_hearth_with_izar_everywhere() {
     let mut staker = prepared();
     staker.choice = Some(IzarChoice::Keep);
+    staker.schedule("Izar", HEZE_MS + DAY_MS);
+
+    let view = &mut staker.owner.view;
+    view.node.execution_readiness.as_mut().unwrap().newest_fork_ms = HEZE_MS + DAY_MS;
+    let seats = &mut view.clusters[0].seats;
+    for seat in &mut seats[2..] {
+        seat.latest_fork = Some(ForkName::Izar.number());
+        seat.condition.as_mut().unwrap().newest_fork_ms = Some(HEZE_MS + DAY_MS);
+    }
+    seats[3].client = Some("charon".into());
+
     let reply = staker.reply();
     assert_eq!(reply.sentence, "You aren't ready for Izar yet.");
-    assert!(reply.upgrades[2].operators.iter().all(|operator| operator.state == NotReady));
+    let states = Vec::from_iter(reply.upgrades[2].operators.iter().map(|operator| operator.state));
+    assert_eq!(states, [Ready, NotReady, Ready, NotReady, NotReady], "the last is the validator");
 }
 
 #[test]

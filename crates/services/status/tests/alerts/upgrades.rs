@@ -67,7 +67,7 @@ fn izar_is_named_and_nobody_is_told_to_exit_for_it() {
     assert_eq!(alert.title, "The Izar upgrade is in 90 days");
     let said = format!("{alert:?}");
     assert_eq!(alert.severity, Severity::Info, "each validator has its own alert");
-    for advice in ["2027-01-15 08:00 UTC", "performs no duties", "hearth validator izar"] {
+    for advice in ["2027-01-15 08:00 UTC", "has been split", "hearth validator izar"] {
         assert!(said.contains(advice), "{advice} in {said}");
     }
     assert!(!said.contains("exit your validators") && !said.contains("take weeks"), "{said}");

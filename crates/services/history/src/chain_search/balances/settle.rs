@@ -37,6 +37,10 @@ impl ChainFacts {
 
         // The result if data is missing. There's no point in waiting if the interval is too long.
         let incomplete = if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
+        if self.spec.is_izar(new.slot) {
+            return self.settle_after_izar(last, new, incomplete);
+        }
+
         let Some(rates) = self.rates().or_else(|| {
             // Rates don't matter until a validator is active, and no committees are read before
             // then to estimate them from. So any rates will do.
@@ -86,13 +90,7 @@ impl ChainFacts {
 
         let part = |validator: ValidatorIndex, now: &ValidatorBalance| {
             let Some(&before) = last.validators.get(&validator) else {
-                // The validator is new, so its balance is its first deposit. If it's already
-                // active, that includes some rewards.
-                return Some(Settlement {
-                    deposited: now.balance,
-                    is_estimate: now.earns,
-                    ..Settlement::default()
-                });
+                return Some(Settlement::for_new_validator(now.balance, now.earns));
             };
 
             let after = account(now);
@@ -142,7 +140,7 @@ fn has_estimated_deposit(parts: &Parts) -> bool {
     parts.values().any(|part| part.is_estimate && part.deposited.get() > 0)
 }
 
-const fn is_too_long(BalanceInterval { from, to }: BalanceInterval) -> bool {
+pub(super) const fn is_too_long(BalanceInterval { from, to }: BalanceInterval) -> bool {
     to.get().saturating_sub(from.get()) > MAX_BLOCKS
 }
 

@@ -690,3 +690,56 @@ fn first_block_stays_only_if_the_final_chain_has_it() {
         assert_eq!(later, if stays { first } else { Proposals::Unknown });
     }
 }
+
+/// Search on a chain with epochs of four slots that has Izar from the start. The first balance is
+/// in slot 8.
+fn after_izar(gwei: u64) -> BalanceSearch {
+    let mut search = BalanceSearch::new(Arc::new(chain_spec(ForkName::Izar, 4)));
+    search.add(BalancesQuery { cluster: CLUSTER, validators: vec![OURS], last: None });
+    search.attesters(1_000);
+    assert_eq!(read(&mut search, 8, gwei).unwrap().balances.miss, None, "the rates are unknown");
+    search
+}
+
+#[test]
+fn earnings_after_izar_are_exact_or_unknown() {
+    const REWARD: u64 = 11_000_000;
+    // The slot of an attestation, both balances, and what the blocks withdraw. Then the earnings,
+    // and whether they took blocks.
+    for (name, duty, [before, after], withdrawn, expected) in [
+        ("idle", None, [STAKE, STAKE], 0, (Some(0), false)),
+        ("duty was paid earlier", Some(3), [STAKE, STAKE], 0, (Some(0), false)),
+        ("reward", Some(4), [STAKE, STAKE + REWARD], 0, (Some(11_000_000), true)),
+        ("reward is swept at once", Some(4), [STAKE, STAKE], REWARD, (Some(11_000_000), true)),
+        ("sweep", None, [STAKE + REWARD, STAKE], REWARD, (Some(0), true)),
+        ("penalty", Some(4), [STAKE, STAKE - REWARD], 0, (Some(-11_000_000), true)),
+        ("below the stake", Some(4), [STAKE - REWARD, STAKE - 1], 0, (Some(10_999_999), false)),
+        ("payout", None, [STAKE, 0], STAKE, (Some(0), true)),
+        ("stake arrives", None, [STAKE, 2 * STAKE], 0, (None, true)),
+    ] {
+        let mut search = after_izar(before);
+        if let Some(slot) = duty {
+            search.assigned(Slot::new(slot));
+        }
+
+        let at_once = read(&mut search, 12, after);
+        let took_blocks = at_once.is_none();
+        let update = at_once.unwrap_or_else(|| {
+            (9..12).for_each(|slot| search.block(Slot::new(slot), None));
+            search.block(Slot::new(12), Some(&block(12, Some(&[(OURS, withdrawn)]))));
+            search.take_updates().pop().unwrap().1
+        });
+        assert_eq!((update.result.map(|it| it.earned), took_blocks), expected, "{name}");
+        assert!(update.result.is_none_or(|it| it.withdrawn.get() == withdrawn), "{name}");
+    }
+}
+
+#[test]
+fn reward_may_have_been_swept_while_the_node_was_off() {
+    let mut search = after_izar(STAKE);
+    assert_eq!(read(&mut search, 8 + 2 * MAX_BLOCKS, STAKE).unwrap().result, None);
+
+    let requests = asked(after_izar(STAKE), 12..24);
+    assert_eq!(requests.len(), 3);
+    assert!(requests.iter().all(|(_, request)| matches!(request, BalanceRequest::Balances(_))));
+}

@@ -37,8 +37,14 @@ impl ClusterState {
         if stage != ClusterStage::Active {
             return None;
         }
-        if spec.is_some_and(|spec| !spec.has_bls_duties_in(super::wait::epoch_at(spec, now))) {
-            return Some(text!("refuses.unknownFork"));
+        if let Some(spec) = spec
+            && !self.has_duties(spec, now)
+        {
+            return Some(match spec.has_duties_in(super::wait::epoch_at(spec, now)) {
+                false => text!("refuses.unknownFork"),
+                true if self.is_committee() => text!("refuses.ssvAfterIzar"),
+                true => text!("refuses.noSplit"),
+            });
         }
         if let Some((obstacle, error)) = self.obstacles.first_key_value() {
             return Some(obstacle.describe(error));
@@ -95,7 +101,10 @@ impl ClusterState {
                     None => text!("refuses.watching"),
                 })
             }
-            _ => None,
+            _ => {
+                let minutes = self.splits.sits_out_until?.millis_since(now).div_ceil(MINUTE_MS);
+                Some(text!("refuses.historyGap", gap = text!("historyGap.leaves"), minutes))
+            }
         }
     }
 

@@ -12,7 +12,7 @@ use hearth_status::{describe_self_report, withholds_signatures};
 use hearth_types::{ChainSpec, UnixMillis};
 
 use super::ClusterState;
-use super::wait::epoch_at;
+use super::splits::report_from_trial;
 
 /// The estimated end of a sync is rounded up to a multiple of this.
 const ESTIMATE_MS: u64 = 600_000;
@@ -21,7 +21,7 @@ impl ClusterState {
     /// Adds this node's report to the view, drops the reports of disconnected peers, and writes the
     /// text for each remaining report.
     pub(in crate::status) fn show_self_reports(
-        &self,
+        &mut self,
         cluster: &mut ClusterView,
         beacons: &[BeaconView],
         clients: Option<&ClientsView>,
@@ -36,11 +36,24 @@ impl ClusterState {
             .or_else(|| cluster.refuses.is_some().then(|| self.refusal_report(spec, now)));
 
         let local = |at_ms| clock::format_time_of_day(UnixMillis::new(at_ms), now);
+        let trial = cluster.trial_after_izar().cloned();
+        let from_trial = &mut self.splits.reported_by_trial;
         for seat in &mut cluster.seats {
-            let received =
-                if seat.connected == Some(true) { seat.self_report.as_ref() } else { None };
-            let report = if seat.me { own.as_ref() } else { received };
-            seat.self_report = report.map(|report| describe_self_report(report, now.get(), local));
+            let is_connected = seat.me || seat.connected == Some(true);
+            let was_from_trial = from_trial.remove(&seat.number);
+            let mut report = match seat.self_report.take() {
+                _ if seat.me => own.clone(),
+                received if is_connected && !was_from_trial => received,
+                _ => None,
+            };
+
+            if report.is_none() && is_connected {
+                report = report_from_trial(trial.as_ref(), seat.number, now);
+                if report.is_some() {
+                    from_trial.insert(seat.number);
+                }
+            }
+            seat.self_report = report.map(|report| describe_self_report(&report, now.get(), local));
         }
     }
 
@@ -56,7 +69,7 @@ impl ClusterState {
     /// The report while slashing protection, a fault or an unsupported fork keeps this node from
     /// signing.
     pub(super) fn refusal_report(&self, spec: Option<&ChainSpec>, now: UnixMillis) -> SelfReport {
-        let has_forked = spec.is_some_and(|spec| !spec.has_bls_duties_in(epoch_at(spec, now)));
+        let has_forked = spec.is_some_and(|spec| !self.has_duties(spec, now));
         let has_fault = has_forked || self.duplicate.is_some() || !self.obstacles.is_empty();
         let readiness = if has_fault { None } else { self.readiness };
         match readiness.map(|(readiness, _)| readiness) {
@@ -70,6 +83,10 @@ impl ClusterState {
                 IdleReason::SlashingProtection.into()
             }
             Some(SigningReadiness::Watching { .. }) => IdleReason::OtherProgram.into(),
+            Some(SigningReadiness::Ready) if self.splits.sits_out_until.is_some() => SelfReport {
+                until_ms: self.splits.sits_out_until.map(UnixMillis::get),
+                ..IdleReason::SlashingProtection.into()
+            },
             _ => IdleReason::Fault.into(),
         }
     }

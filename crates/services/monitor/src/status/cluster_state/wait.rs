@@ -47,6 +47,8 @@ enum Cause {
     EarlierProgram,
     /// The signing history of this node may lack signatures. The other operators need not wait.
     OwnHistory(HistoryGap),
+    /// The same for its record of used leaves, after Izar.
+    OwnLeaves,
     /// All of an SSV committee's validators are new or reactivated, and start with the next epoch.
     FirstEpoch,
 }
@@ -78,6 +80,10 @@ impl ClusterState {
         spec: Option<&ChainSpec>,
         now: UnixMillis,
     ) {
+        if let Some(spec) = spec {
+            self.follow_splits(cluster, spec, now);
+        }
+
         cluster.refuses = self.refusal_reason(cluster.stage, spec, now);
         cluster.pause = None;
         cluster.resumes_ms = None;
@@ -169,10 +175,14 @@ impl ClusterState {
         }
 
         let epoch = epoch_at(spec, now);
-        if cluster.stage != ClusterStage::Active || !spec.has_bls_duties_in(epoch) {
+        if cluster.stage != ClusterStage::Active || !self.has_duties(spec, now) {
             return None;
         }
         let (readiness, _) = self.readiness?;
+        if let (SigningReadiness::Ready, Some(until)) = (readiness, self.splits.sits_out_until) {
+            let since = known.map_or(now, |wait| wait.since);
+            return Some(Wait { cause: Cause::OwnLeaves, since, until, is_shown: true });
+        }
         if readiness.is_wait_over() || matches!(readiness, SigningReadiness::Watching { .. }) {
             // The first epoch can only be the next one. A later epoch comes from a clock that was
             // ahead.
@@ -187,7 +197,8 @@ impl ClusterState {
 
         // Otherwise the cause is a gap in the signing history, or a check that is still running.
         // `last` is the last epoch that the gate will wait for.
-        let known = known.filter(|wait| wait.cause != Cause::FirstEpoch);
+        let known =
+            known.filter(|wait| !matches!(wait.cause, Cause::FirstEpoch | Cause::OwnLeaves));
         let (gap, last) = match readiness {
             SigningReadiness::Waiting { gap, last } if is_harmless(gap) => (Some(gap), Some(last)),
             SigningReadiness::Asking { last, .. } => (None, Some(last)),
@@ -195,7 +206,9 @@ impl ClusterState {
             _ => return None,
         };
 
-        let may_be_new = matches!(gap, None | Some(HistoryGap::New | HistoryGap::Foreign));
+        // After Izar, silence proves nothing, so there's no wait for a previous client.
+        let may_be_new = spec.has_bls_duties_in(epoch)
+            && matches!(gap, None | Some(HistoryGap::New | HistoryGap::Foreign));
         let wait = match known {
             Some(wait) => wait,
             None if may_be_new && !self.is_committee() && !self.duty_log.has_attestations() => {
@@ -244,7 +257,7 @@ impl ClusterState {
                 count_offline_peers(cluster) <= self.spare_operators
             }
             // The others have to sign without this node, so it uses up one of the spare operators.
-            Cause::OwnHistory(_) => {
+            Cause::OwnHistory(_) | Cause::OwnLeaves => {
                 count_failing_peers(cluster) <= self.spare_operators.saturating_sub(1)
             }
         };
@@ -272,6 +285,7 @@ impl ClusterState {
             Cause::EarlierProgram => return text!("health.firstWait", time),
             Cause::FirstEpoch => return text!("health.firstEpoch", time),
             Cause::OwnHistory(gap) => self.describe_gap(gap),
+            Cause::OwnLeaves => text!("historyGap.leaves"),
         };
         match standstill {
             None => text!("health.ownWait", time, gap),
@@ -323,7 +337,7 @@ const fn is_harmless(gap: HistoryGap) -> bool {
 /// Returns the standstill that this node's wait causes. `None` if, as far as this node knows, the
 /// other operators can sign without it.
 fn standstill(wait: Wait, cluster: &ClusterView) -> Option<Standstill> {
-    if !matches!(wait.cause, Cause::OwnHistory(_)) {
+    if !matches!(wait.cause, Cause::OwnHistory(_) | Cause::OwnLeaves) {
         return Some(Standstill::Until(wait.until));
     }
     // Anyone can form a committee whose other operators never run, so this is not reported for
