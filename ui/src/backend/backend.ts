@@ -7,6 +7,7 @@ import type { Commands, RehearsalCommand, RehearsalState, Transaction, UiError, 
 import type { NodesShell } from "./nodes";
 import type { ServerLink, ServerShell } from "./server";
 import type { SharedStakeShell } from "./shared-stake";
+import type { SplitKeyShell } from "./split-key";
 
 export type CommandName = keyof Commands;
 export type RequestOf<C extends CommandName> = Commands[C]["request"];
@@ -83,6 +84,7 @@ export interface AppShell {
   /** The first sign-in to one more server. */
   readonly newServer: ServerLink;
   readonly shared: SharedStakeShell;
+  readonly splitKey: SplitKeyShell;
   info(): Promise<AppInfo>;
   startNode(): Promise<void>;
   /** Returns why only the user may start the node, or `null` if the app may start it automatically. */

@@ -31,6 +31,7 @@ import { asUiError } from "./errors";
 import type { ListedNode, NodesShell } from "./nodes";
 import type { Download, Phase, ServerLink, ServerOrder, ServerShell } from "./server";
 import type { AppPlan, PlanConfirmation, SharedStakeShell } from "./shared-stake";
+import type { SplitKeyShell } from "./split-key";
 
 /** Commands that the app handles itself. */
 type AppCommands = {
@@ -169,6 +170,13 @@ const shared: SharedStakeShell = {
   confirm: (confirmation) => app("app_confirm_plan", confirmation),
 };
 
+const splitKey: SplitKeyShell = {
+  choose: () => rpc("app_split_key", { action: "choose" }),
+  run: (cluster, validators, step) => rpc("app_split_key", { action: "run", cluster, validators, step }),
+  progress: () => rpc("app_split_key", { action: "progress" }),
+  stop: () => rpc("app_split_key", { action: "stop" }),
+};
+
 /** Backend through the desktop app, which has the connection to the node. */
 export class TauriBackend implements Backend {
   #onEvent: ((event: BackendEvent) => void) | null = null;
@@ -179,6 +187,7 @@ export class TauriBackend implements Backend {
     server,
     newServer: serverLink("app_new_server"),
     shared,
+    splitKey,
     startNode: async () => {
       await app("app_start_node");
     },

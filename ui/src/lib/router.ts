@@ -56,6 +56,7 @@ const CLUSTER_PAGES = [
   "request",
   "shares",
   "slashing",
+  "split-key",
 ] as const;
 type ClusterPage = (typeof CLUSTER_PAGES)[number];
 

@@ -40,6 +40,7 @@ const REQUIRED_FEATURE: Partial<Record<Route["name"], Feature>> = {
   request: "key_changes",
   shares: "key_shares",
   slashing: "signing_history",
+  "split-key": "key_shares",
 };
 
 /** Whether a cluster has the feature that a page needs. */
@@ -48,6 +49,8 @@ export function hasPage(cluster: Parameters<typeof has>[0], page: Route["name"])
   if (cluster.for_customers === true && (page === "earnings" || page === "compared")) return false;
   // The `manage` page changes the fee recipient, which for a shared stake is always its Safe.
   if (page === "manage" && cluster.shared !== undefined) return false;
+  // One member of a shared stake would hold the whole new key.
+  if (page === "split-key" && cluster.shared !== undefined) return false;
   if (page === "keys" && has(cluster, "operator_key")) return true;
 
   const feature = REQUIRED_FEATURE[page];

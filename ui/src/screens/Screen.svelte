@@ -56,6 +56,7 @@
   import Welcome from "./setup/Welcome.svelte";
   import Funding from "./shared/Funding.svelte";
   import Slashing from "./slashing/Slashing.svelte";
+  import SplitKey from "./split-key/SplitKey.svelte";
   import { operatorOf } from "./ssv/choice";
   import OperatorHome from "./ssv/OperatorHome.svelte";
   import SsvOperator from "./ssv/SsvOperator.svelte";
@@ -124,6 +125,8 @@
       <Addresses {cluster} />
     {:else if route.name === "slashing"}
       <Slashing cluster={cluster.id} />
+    {:else if route.name === "split-key"}
+      <SplitKey {cluster} />
     {:else if route.name === "deposit"}
       <Funding {cluster} />
     {:else if route.name === "exit"}

@@ -106,6 +106,7 @@ export function sections(cluster: string | null, payer?: string, isShared = fals
       pages: [
         clusterTab("keys", t("nav.keys")),
         clusterTab("shares", t("keys.title"), "key-shares"),
+        clusterTab("split-key", t("splitKey.tab")),
         clusterTab("slashing", t("nav.slashing")),
       ],
     },

@@ -85,7 +85,7 @@ describe("the owner of the stake", () => {
       expect(await page.innerText("dialog dl")).toMatch(/SHA-256\s+9f86d081[\da-f]{56}/);
       expect(await window.asked("prepare_stake"), "not before the hashes are compared").toBe(0);
       await page.getByRole("button", { name: "The hashes match" }).click();
-      await page.getByText("can't sign with the new key").waitFor();
+      await page.getByText("can only sign with the new key").waitFor();
       await page.getByRole("button", { name: "Sign in the browser" }).click();
       await page.getByText("Continue in your browser").waitFor();
       await window.advance(5_000);

@@ -59,6 +59,7 @@ import { FakeWatchList, performance } from "./performance";
 import { FakeReadiness } from "./readiness";
 import type { FakeSharedStake } from "./shared-stake";
 import { FakeSigningHistory } from "./slashing";
+import { changeSplits, fakeSplitKey, planSplits } from "./splits";
 import { FakeSsv } from "./ssv";
 import { searchDirectory } from "./ssv-directory";
 import { askOperator } from "./ssv-operator";
@@ -149,6 +150,13 @@ export class FakeBackend implements Backend {
         plan: (cluster) => this.#find(cluster)?.shared?.plan() ?? Promise.resolve(null),
         confirm: (pasted) => this.#shared(pasted.cluster).confirm(pasted),
       },
+      splitKey: fakeSplitKey(
+        (cluster) => this.#known(cluster),
+        clock,
+        () => {
+          this.#publish();
+        },
+      ),
       startNode: () => {
         this.act("return");
         return Promise.resolve();
@@ -247,6 +255,13 @@ export class FakeBackend implements Backend {
     },
     readiness: () => this.#readiness.show(),
     choose_izar: (request) => this.#readiness.choose(request),
+    plan_splits: ({ cluster }) => planSplits(this.#known(cluster)),
+    change_splits: (request) => {
+      const reply = changeSplits(this.#known(request.cluster), request);
+      this.#publish();
+      return reply;
+    },
+    upload_split: () => ({ wanted: null }),
     display: () => this.world.display,
     change_display: (request) => this.#changeDisplay(request),
     disclosure: ({ cluster }) => this.#disclosure(cluster).show(),

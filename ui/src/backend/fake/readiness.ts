@@ -8,7 +8,7 @@ import { pubkeyOf, type World } from "./world";
 
 const when = nodeText("ready.deadline.none");
 const register = nodeText("ready.option.register", { when });
-const signer = nodeText("izar.whoSigns", { reason: nodeText("izar.cannotSignYet") });
+const signer = nodeText("izar.whoSigns", { reason: nodeText("izar.mustSplit") });
 
 const OPTIONS = (
   [

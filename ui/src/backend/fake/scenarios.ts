@@ -11,6 +11,7 @@ import type { FormingStart } from "./forming";
 import { SIGNING_SERVER } from "./nodes";
 import type { ConnectionStage } from "./server";
 import { FakeSharedStake, SHORTFALL, type SharedScene } from "./shared-stake";
+import { SPLIT_SCENES } from "./splits";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
 import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
@@ -37,6 +38,14 @@ function waitsForChain(world: World, reason: string): void {
     [cluster.stage, cluster.depositStep] = ["unknown", { kind: "unknown" }];
     cluster.seats = cluster.seats.map((seat) => (seat.me ? seat : { ...seat, state: "unknown", rtt_ms: null }));
   }
+}
+
+/** Sets up a cluster that is getting its new keys for Izar. */
+function splitsKeys(scene: keyof typeof SPLIT_SCENES): (world: World) => void {
+  return (world) => {
+    past(world);
+    for (const cluster of world.clusters) cluster.splits = SPLIT_SCENES[scene](cluster);
+  };
 }
 
 /** Sets up a cluster with a live drill. */
@@ -247,6 +256,10 @@ export const SCENARIOS = {
     past(world);
     world.oldShares = "waiting";
   },
+  "split-started": splitsKeys("started"),
+  "split-offered": splitsKeys("offered"),
+  "split-fetching": splitsKeys("fetching"),
+  "split-ready": splitsKeys("ready"),
   "keys-changing": (world: World) => {
     past(world);
     const effect = [

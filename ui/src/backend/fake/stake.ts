@@ -164,7 +164,7 @@ export class FakeStake {
       planRisks.push(texts["stake.warning.izar"]);
     }
     if (order.kind === "deposit" || order.kind === "add") warnings.push(texts["payment.izar.unscheduled"]);
-    if (order.kind === "register_key") warnings.push(texts["izar.cannotSignYet"]);
+    if (order.kind === "register_key") warnings.push(texts["izar.mustSplit"]);
     if (order.kind === "force_exit")
       warnings.push(
         ...safeWarnings(this.world.clusters.find(({ validators }) => validators.includes(order.validator))),

@@ -33,6 +33,7 @@ import type {
   NotificationSettings,
   UpdatesView,
   UiError,
+  SplitsView,
 } from "$api";
 
 import { atClock } from "../../lib/format";
@@ -129,6 +130,7 @@ export type FakeCluster = {
   forCustomers?: boolean;
   paidBack?: PaidBack;
   shared?: FakeSharedStake;
+  splits?: SplitsView;
   /** Absences, live drills and contacts of the operators. */
   absences: AbsencesView;
 };
@@ -356,6 +358,7 @@ export class World {
       },
       budget: null,
       ...(cluster.shared && { shared: cluster.shared.view() }),
+      ...(cluster.splits && { splits: cluster.splits }),
       deposit: depositOf(cluster, cluster.validators.map(pubkeyOf)),
       next_duty: book?.next(nowMs) ?? null,
       upcoming: upcomingOf(cluster),

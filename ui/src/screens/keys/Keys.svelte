@@ -17,6 +17,7 @@
   import KeyChoice from "./KeyChoice.svelte";
   import KeySwitchNotice from "./KeySwitchNotice.svelte";
   import OldKeyShares from "./OldKeyShares.svelte";
+  import Splits from "../split-key/Splits.svelte";
   import ValidatorName from "../validators/ValidatorName.svelte";
 
   /** Time after which the backup should be tested again. */
@@ -134,6 +135,9 @@
         cluster={runningCluster}
         onchange={loadKeys}
       />{/if}
+    {#if runningCluster?.splits !== undefined && runningCluster.splits.splits.length > 0}
+      <Splits cluster={runningCluster} view={runningCluster.splits} />
+    {/if}
     <Card quiet={pendingSwitch !== null || oldGenerations.length > 0}>
       <div class="stack gap-4">
         <p>{app.server.isUsed ? t("server.custody") : custody(keyInfo)}</p>

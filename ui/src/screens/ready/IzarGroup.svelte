@@ -7,6 +7,7 @@
   import Disclosure from "../../components/Disclosure.svelte";
   import Tag from "../../components/Tag.svelte";
   import { count, t } from "../../lib/messages";
+  import { href } from "../../lib/router";
   import IzarValidator from "./IzarValidator.svelte";
 
   /** The choices for Izar, and where each validator of one cluster stands. `about` explains the upgrade. */
@@ -86,6 +87,9 @@
   {/each}
   {#if group.validators.length > listed}
     <div class="buttons"><Button small onclick={() => (listed += PAGE)}>{t("ready.more")}</Button></div>
+  {/if}
+  {#if group.cluster !== null && group.validators.some(({ choice, needs_key }) => choice === "keep" && !needs_key)}
+    <p class="buttons"><a href={href({ name: "split-key", cluster: group.cluster })}>{t("splitKey.title")}</a></p>
   {/if}
 </Card>
 
