@@ -1,6 +1,6 @@
 //! Tells the owner's dealer what to split, for whom and for how long.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 use hearth_api::error::{ErrorCode, UiError};
@@ -12,10 +12,7 @@ use hearth_api::xmss_splits::{
 use hearth_home::clock;
 use hearth_obol::wire::splits::SplitRequest;
 use hearth_text::text;
-use hearth_types::{
-    ACTIVATION_BALANCE_GWEI, Epoch, Gwei, OperatorIndex, Root, ValidatorIndex, ValidatorPubkey,
-    XmssPubkey,
-};
+use hearth_types::{Epoch, Gwei, OperatorIndex, Root, ValidatorIndex, ValidatorPubkey, XmssPubkey};
 use hearth_xmss::split::Lifetime;
 use hearth_xmss::{KeyRecord, UsedLeaves};
 
@@ -26,12 +23,26 @@ use super::show::summary;
 
 /// The stakes are read this far back, because the latest slots may have no state yet.
 const STAKE_AGE_SLOTS: u64 = 4;
+const SAMPLED_VALIDATORS: usize = 512;
 
 /// What decides how often a validator proposes.
 #[derive(Default)]
 struct Stakes {
     balances: BTreeMap<ValidatorIndex, Gwei>,
     total: Gwei,
+}
+
+impl Stakes {
+    fn estimate(
+        balances: BTreeMap<ValidatorIndex, Gwei>,
+        sample: &[ValidatorIndex],
+        attesters: u64,
+    ) -> Self {
+        let sampled = sample.iter().filter_map(|index| balances.get(index));
+        let sum = sampled.map(|balance| balance.get()).fold(0, u64::saturating_add);
+        let average = sum.checked_div(sample.len() as u64).unwrap_or_default();
+        Self { total: Gwei::new(average.saturating_mul(attesters)), balances }
+    }
 }
 
 impl Delivery {
@@ -154,22 +165,24 @@ impl Delivery {
         Err(chain_unread("DEPOSIT_CHAIN_ID"))
     }
 
-    /// Counts 32 ETH for each attester of an epoch. That's too little, which only shortens periods.
+    /// Estimates the total from a sample of one slot's attesters. After Izar, that misses the small
+    /// validators who don't attest, which only makes periods shorter.
     async fn read_stakes(&self, indices: &[ValidatorIndex]) -> Result<Stakes, UiError> {
         let (spec, beacon) = (&self.node.spec, &self.node.beacon);
         let slot = spec.slot_at(clock::now()).unwrap_or_default().saturating_sub(STAKE_AGE_SLOTS);
         let committees = beacon.committees(slot).await.map_err(chain_unread)?;
-        let in_slot: usize = committees.iter().map(|committee| committee.validators.len()).sum();
-        let attesters = spec.slots_per_epoch().saturating_mul(in_slot as u64);
+        let in_slot = Vec::from_iter(committees.iter().flat_map(|it| &it.validators).copied());
+        let attesters = spec.slots_per_epoch().saturating_mul(in_slot.len() as u64);
+        let sample = Vec::from_iter(in_slot.into_iter().take(SAMPLED_VALIDATORS));
 
-        let found = beacon.balances(slot, indices).await.map_err(chain_unread)?;
+        let asked = Vec::from_iter(BTreeSet::from_iter(sample.iter().chain(indices).copied()));
+        let found = beacon.balances(slot, &asked).await.map_err(chain_unread)?;
         if let Some(index) = indices.iter().find(|index| !found.contains_key(index)) {
             return Err(chain_unread(format!("no balance of validator {index}")));
         }
-        Ok(Stakes {
-            balances: found.into_iter().map(|(index, it)| (index, it.effective_balance)).collect(),
-            total: Gwei::new(attesters.saturating_mul(ACTIVATION_BALANCE_GWEI)),
-        })
+
+        let balances = found.into_iter().map(|(index, it)| (index, it.effective_balance)).collect();
+        Ok(Stakes::estimate(balances, &sample, attesters))
     }
 
     /// Also gets the peer's current status, because it may have replaced its share key.
@@ -235,4 +248,29 @@ fn refused(reason: String) -> UiError {
 fn chain_unread(details: impl ToString) -> UiError {
     let remedy = text!("splits.chainUnread");
     UiError { remedy, ..UiError::because(ErrorCode::NotReady, details) }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::chain_spec;
+    use hearth_types::{ForkName, GWEI_PER_ETH};
+
+    use super::*;
+
+    #[test]
+    fn renewal_after_izar_counts_the_balances_of_the_few_attesters() {
+        // Five of six attesters on mainnet are among the largest validators.
+        let sample = Vec::from_iter((0..6).map(ValidatorIndex::new));
+        let amounts = [32, 2048, 2048, 2048, 2048, 2048].map(|eth| Gwei::new(eth * GWEI_PER_ETH));
+        let stakes = Stakes::estimate(sample.iter().copied().zip(amounts).collect(), &sample, 6144);
+
+        let spec = chain_spec(ForkName::Izar, 32);
+        let chain = Chain { id: 1, spec: &spec, now: Epoch::new(100) };
+        let usual = |index| {
+            choose_lifetime(LifetimeChoice::default(), chain, Epoch::new(0), &stakes, index)
+                .unwrap()
+        };
+        assert_eq!((usual(sample[0]).period, usual(sample[0]).leaves()), (1024, Ok(92_394)));
+        assert_eq!((usual(sample[1]).period, usual(sample[1]).first_epoch), (32, Epoch::new(132)));
+    }
 }
