@@ -34,6 +34,7 @@ fn seeded_false_proposal_is_not_decided_and_costs_no_duty() {
     for seed in seeds(1) {
         for (lie, kind) in [
             (Lie::OmittedValidator, DutyKind::Attester),
+            (Lie::Head, DutyKind::Attester),
             (Lie::WholeBlock, DutyKind::Proposer),
             (Lie::FeeRecipient, DutyKind::Proposer),
             (Lie::Reveal, DutyKind::Proposer),

@@ -8,7 +8,9 @@
 use std::collections::BTreeSet;
 
 use hearth_duties::{Equivocation, Proof};
-use hearth_qbft::{Config, Input, Message, Output, Qbft, Round, Timer, Vote};
+use hearth_qbft::{
+    Config, Input, Message, MessageKind, Output, Qbft, Round, Timer, UnsignedMessage, Vote,
+};
 use hearth_types::{ChainSpec, Duty, DutyKind, OperatorIndex};
 
 use crate::equivocation::EquivocationDetector;
@@ -218,6 +220,25 @@ impl Agreement {
     /// Whether the cluster reached consensus.
     pub fn is_decided(&self) -> bool {
         self.instance.decided().is_some()
+    }
+
+    /// A DECIDED message from `me` that proves the decision, if there is one.
+    pub(crate) fn quote_decision(&self, me: OperatorIndex) -> Option<ConsensusDraft> {
+        let (round, digest) = self.instance.decided()?;
+        let vote = Vote {
+            kind: MessageKind::Decided,
+            from: me,
+            round,
+            value: Some(digest),
+            prepared_round: None,
+            prepared_value: None,
+        };
+        let draft = UnsignedMessage { vote, justification: self.instance.commits().to_vec() };
+        Some(ConsensusDraft {
+            duty: self.duty,
+            draft,
+            values: vec![self.values.get(&digest)?.clone()],
+        })
     }
 
     /// If the instance is stuck without a decision, returns the operators that haven't sent any

@@ -70,7 +70,7 @@ impl Inbox {
     ) {
         let duty = message.duty;
         if is_expected(spec, now, duty) && needs_consensus(spec, duty) {
-            let new_store = || EarlyConsensus::new(Values::for_duty_kind(duty.kind, cluster));
+            let new_store = || EarlyConsensus::new(Values::for_duty(spec, duty, cluster));
             self.consensus.entry(duty).or_insert_with(new_store).store(from, message);
         }
     }
@@ -137,11 +137,16 @@ impl Inbox {
     }
 
     /// Removes and returns the early messages of a duty that begins.
-    pub(crate) fn take(&mut self, cluster: &Cluster, duty: Duty) -> EarlyMessages {
+    pub(crate) fn take(
+        &mut self,
+        spec: &ChainSpec,
+        cluster: &Cluster,
+        duty: Duty,
+    ) -> EarlyMessages {
         let consensus = self.consensus.remove(&duty);
         EarlyMessages {
             consensus: consensus
-                .unwrap_or_else(|| EarlyConsensus::new(Values::for_duty_kind(duty.kind, cluster))),
+                .unwrap_or_else(|| EarlyConsensus::new(Values::for_duty(spec, duty, cluster))),
             partials: self.partials.remove(&duty).unwrap_or_default(),
             parts: self.parts.extract_if(.., |(_, parts)| parts.duty == duty).collect(),
         }

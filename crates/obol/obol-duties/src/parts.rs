@@ -106,9 +106,14 @@ impl PendingSignature {
         steps
     }
 
-    /// Lets a signer that has refused try again, if the signature is still missing.
-    pub(crate) fn forget_refusal(&mut self) {
-        if self.signer == SignerActivity::Refusing && !self.is_complete {
+    /// Allows another attempt at whatever has failed, if the signature is still missing.
+    pub(crate) fn allow_retry(&mut self) {
+        if self.is_complete {
+            return;
+        }
+
+        self.second.tried = 0;
+        if self.signer == SignerActivity::Refusing {
             self.signer = SignerActivity::Idle;
             self.first.tried = 0;
         }
@@ -141,5 +146,60 @@ impl PartCollection {
     pub(crate) fn lowest_count(&self, me: OperatorIndex) -> Option<SignatureCount> {
         let incomplete = self.0.values().filter(|signature| !signature.is_complete);
         incomplete.map(|signature| signature.count(me)).min()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::operator;
+    use hearth_types::{PayloadStatus, Root, Slot, Threshold, ValidatorIndex};
+
+    use super::*;
+
+    fn steps(signature: &mut PendingSignature) -> Vec<(&'static str, usize)> {
+        let threshold = Threshold::new(3, 4).unwrap();
+        let cluster =
+            Cluster { me: operator(0), operators: 4, threshold, validators: BTreeMap::new() };
+        let name = |step| match step {
+            SplitStep::Reveal => ("reveal", 0),
+            SplitStep::FirstRound(..) => ("first", 0),
+            SplitStep::SecondRound(_, messages) => ("second", messages.len()),
+            SplitStep::Combine(_, messages) => ("combine", messages.len()),
+        };
+        signature.next_steps(&cluster).into_iter().map(name).collect()
+    }
+
+    #[test]
+    fn nothing_happens_before_the_decision_and_each_failure_is_repeated_once_a_slot() {
+        let mut signature = PendingSignature::default();
+        for peer in 1..4 {
+            signature.add(operator(peer), SigningRound::First, vec![1]);
+            signature.add(operator(peer), SigningRound::Second, vec![2]);
+        }
+        assert_eq!(steps(&mut signature), []);
+
+        let status = PayloadStatus {
+            beacon_block_root: Root::new([1; 32]),
+            slot: Slot::new(5),
+            payload_present: true,
+            blob_data_available: true,
+        };
+        let message =
+            DutyMessage::PayloadAttestation { status, validator_index: ValidatorIndex::new(1) };
+        let object = Box::new(IzarDuty::PayloadAttestation(status));
+        signature.task = Some(SigningTask { message, object, proof: None });
+        assert_eq!(steps(&mut signature), [("first", 0), ("combine", 3)]);
+
+        signature.signer = SignerActivity::Refusing;
+        assert_eq!(steps(&mut signature), []);
+        signature.allow_retry();
+        assert_eq!(steps(&mut signature), [("first", 0), ("combine", 3)]);
+
+        // A peer may still need our second round.
+        signature.is_complete = true;
+        signature.signer = SignerActivity::Idle;
+        signature.add(operator(0), SigningRound::First, vec![1]);
+        signature.allow_retry();
+        assert_eq!(steps(&mut signature), [("second", 4)]);
     }
 }

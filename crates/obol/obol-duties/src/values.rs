@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{DutyKind, OperatorIndex};
+use hearth_types::{ChainSpec, Duty, DutyKind, OperatorIndex};
 
 use crate::{Cluster, Digest, Value};
 
@@ -17,6 +17,10 @@ const BYTES_PER_AGGREGATE: usize = 40_960;
 /// The size limit for a block with its blobs. A payload takes at most 10 MiB, and 72 blobs take 9
 /// MiB.
 const BYTES_PER_BLOCK: usize = 24 << 20;
+
+/// The size limit from Izar on, which fits a short block with 300 blobs. A peer can make us repeat
+/// a value, so a padded one must not get in.
+const BYTES_PER_SHORT_BLOCK: usize = 16 << 10;
 
 /// The values of one consensus instance, by digest. Each peer may only add a limited number of new
 /// values, and their size limit depends on the duty and the number of validators.
@@ -37,10 +41,13 @@ pub struct Values {
 }
 
 impl Values {
-    /// Creates the store for a kind of duty in this cluster.
-    pub(crate) fn for_duty_kind(kind: DutyKind, cluster: &Cluster) -> Self {
+    /// Creates the store for a duty of this cluster.
+    pub(crate) fn for_duty(spec: &ChainSpec, duty: Duty, cluster: &Cluster) -> Self {
         let validators = cluster.validators.len();
-        match kind {
+        let is_izar = spec.is_izar(duty.slot);
+
+        match duty.kind {
+            DutyKind::Proposer if is_izar => Self::new(cluster.operators, BYTES_PER_SHORT_BLOCK),
             // Each operator proposes its own block. A peer's values may add up to the size of two
             // of the largest blocks.
             DutyKind::Proposer => Self {
@@ -48,7 +55,7 @@ impl Values {
                 ..Self::new(cluster.operators, BYTES_PER_BLOCK)
             },
             DutyKind::ProposerPreferences => Self::new(cluster.operators, BYTES_PER_ATTESTATION),
-            DutyKind::Attester => {
+            kind if is_izar || kind == DutyKind::Attester => {
                 Self::new(cluster.operators, BYTES_PER_ATTESTATION.saturating_mul(validators))
             }
             _ => {
@@ -113,5 +120,31 @@ impl Values {
     /// Removes every value but the decided one, which is the only one that later messages refer to.
     pub(crate) fn retain_only(&mut self, digest: Digest) {
         self.known.retain(|known, _| *known == digest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::{chain_spec, operator};
+    use hearth_types::{ForkName, Slot, Threshold};
+
+    use super::*;
+
+    #[test]
+    fn padded_block_is_only_admitted_before_izar() {
+        let threshold = Threshold::new(3, 4).unwrap();
+        let cluster =
+            Cluster { me: operator(0), operators: 4, threshold, validators: BTreeMap::new() };
+        let duty = Duty { slot: Slot::new(5), kind: DutyKind::Proposer };
+
+        for (fork, size, is_admitted) in [
+            (ForkName::Heze, 20_000, true),
+            (ForkName::Izar, 20_000, false),
+            (ForkName::Izar, 5_000, true),
+        ] {
+            let mut values = Values::for_duty(&chain_spec(fork, 32), duty, &cluster);
+            let value = Value { digest: Digest([1; 32]), bytes: vec![0; size].into() };
+            assert_eq!(values.admit(operator(1), vec![value]), is_admitted, "{fork:?} {size}");
+        }
     }
 }

@@ -386,6 +386,7 @@ pub struct Workflow<D> {
     spec: ChainSpec,
     protocol: D,
     schedule: Schedule,
+    izar_keys: IzarKeys,
     /// Peers' messages for duties that haven't begun here yet.
     inbox: Inbox,
     /// Peers' messages about the contents of a block.
@@ -477,6 +478,7 @@ impl<D: DutyProtocol> Workflow<D> {
             spec,
             protocol,
             schedule: Schedule::default(),
+            izar_keys: IzarKeys::new(),
             inbox: Inbox::default(),
             waiting_messages: WaitingMessages::default(),
             active_duties: BTreeMap::new(),
@@ -668,7 +670,8 @@ impl<D: DutyProtocol> Workflow<D> {
             Input::Parts { from, parts } => self.receive_parts(now, from, parts, &mut out),
             Input::Split(reply) => self.handle_split_reply(now, reply, &mut out),
             Input::IzarKeys(keys) => {
-                for query in self.schedule.set_izar_keys(&self.spec, keys) {
+                self.izar_keys = keys;
+                for query in self.use_izar_keys() {
                     self.request_within_slot(self.current_slot, query, &mut out);
                 }
             }
@@ -789,7 +792,9 @@ impl<D: DutyProtocol> Workflow<D> {
         });
         self.inbox.advance(slot);
         self.ignore_client_claims();
-        self.retry_refused_signatures(out);
+        self.retry_signatures(out);
+        // The schedule makes these requests again below.
+        let _requests = self.use_izar_keys();
         self.catch_ups.start_slot();
         self.follow_proposer_config(slot, out);
         self.has_postponed_work = false;

@@ -26,6 +26,8 @@ pub enum Lie {
     FeeRecipient,
     /// The right attestation, but not for the first of several validators.
     OmittedValidator,
+    /// Attestations with the right checkpoints, and a head that doesn't exist.
+    Head,
     /// A valid block that isn't in its short form. Only from Izar on.
     WholeBlock,
     /// A block with another RANDAO reveal. Only from Izar on.
@@ -79,6 +81,9 @@ impl Lie {
                     Self::ForeignValidator => {
                         votes.insert(UNKNOWN_VALIDATOR, example);
                     }
+                    Self::Head => votes
+                        .values_mut()
+                        .for_each(|vote| vote.data.beacon_block_root = Root::new([0xee; 32])),
                     Self::OmittedValidator if votes.len() > 1 => _ = votes.pop_first(),
                     _ => return None,
                 }

@@ -273,7 +273,7 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         self.mark_begun(duty);
 
-        let early = self.inbox.take(&self.cluster, duty);
+        let early = self.inbox.take(&self.spec, &self.cluster, duty);
         let mut agreement = None;
         let mut steps = Vec::new();
         if needs_consensus(&self.spec, duty) {

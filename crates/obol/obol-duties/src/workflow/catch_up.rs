@@ -104,6 +104,13 @@ impl<D: DutyProtocol> Workflow<D> {
 
             let SentMessages { votes, partials, parts, .. } = &active.sent;
             out.extend(votes.iter().map(|vote| Output::RepeatConsensus(peer, vote.clone())));
+            // A restarted peer may have sent one of the deciding votes, and can't ask for them. After
+            // Izar, it can't complete a signature without the decision.
+            if active.parts.has_task()
+                && let Some(agreement) = &active.agreement
+            {
+                out.extend(agreement.quote_decision(self.cluster.me).map(Output::SendConsensus));
+            }
             out.extend(partials.iter().map(|set| Output::RepeatPartials(peer, set.clone())));
             out.extend(parts.iter().map(|parts| Output::RepeatParts(peer, parts.clone())));
 

@@ -399,6 +399,11 @@ impl<D: DutyProtocol> Workflow<D> {
             return;
         }
 
+        // After Izar, an invented head would waste the epoch's only leaf. Honest beacon nodes may
+        // differ too, so this ends once it's the last operator's turn to lead.
+        let needs_own_head =
+            self.spec.is_izar(duty.slot) && round.get() < u64::from(self.cluster.operators);
+
         // `contradiction` is how our beacon nodes contradict the proposal. If we have to wait for
         // them, we return instead.
         let payload_differs = pending
@@ -428,11 +433,14 @@ impl<D: DutyProtocol> Workflow<D> {
                 ChainView::NoResponseYet => return,
                 ChainView::Failed => return out.push(active.recheck_alarm(now, duty)),
                 ChainView::Seen(own) => {
-                    let conflicting = pending
-                        .attestations_to_match
-                        .iter()
-                        .find(|data| !have_same_checkpoints(&own, data));
-                    conflicting.map(|proposed| describe_difference(&own, proposed))
+                    let proposed = &pending.attestations_to_match;
+                    match proposed.iter().find(|data| !have_same_checkpoints(&own, data)) {
+                        Some(conflicting) => Some(describe_difference(&own, conflicting)),
+                        None if needs_own_head && proposed.iter().any(|data| *data != own) => {
+                            Some("our beacon node sees another head or payload".to_owned())
+                        }
+                        None => None,
+                    }
                 }
                 ChainView::Split => Some("our beacon nodes disagree".to_owned()),
             }

@@ -3,7 +3,7 @@
 //! Invariant: the first round is only requested for a message that consensus has decided, because
 //! it uses up the duty's leaf.
 
-use hearth_duties::{DutyEvent, DutyMessage};
+use hearth_duties::{BeaconRequest, DutyEvent, DutyMessage};
 use hearth_types::{Duty, DutyKind, IzarDuty, OperatorIndex, UnixMillis, ValidatorPubkey};
 
 use super::{Output, Workflow};
@@ -16,6 +16,15 @@ use crate::{
 };
 
 impl<D: DutyProtocol> Workflow<D> {
+    /// Passes the keys for Izar to the schedule, once it has begun. Until then, they change nothing.
+    pub(super) fn use_izar_keys(&mut self) -> Vec<BeaconRequest> {
+        if !self.spec.is_izar(self.current_slot) {
+            return Vec::new();
+        }
+
+        self.schedule.set_izar_keys(&self.spec, self.izar_keys.clone())
+    }
+
     /// Asks for a proposal's RANDAO reveal, which each operator computes alone.
     pub(super) fn request_reveal(&self, duty: Duty, out: &mut Vec<Output>) {
         let Some(proposer) = self.schedule.proposer(duty.slot) else { return };
@@ -155,12 +164,12 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// Asks the signer again for what it has refused. It may just have been starting, and the same
-    /// message is always safe to repeat.
-    pub(super) fn retry_refused_signatures(&mut self, out: &mut Vec<Output>) {
+    /// Repeats the steps that have failed. The signer or the table may not have been ready yet, and the
+    /// same message is always safe to repeat.
+    pub(super) fn retry_signatures(&mut self, out: &mut Vec<Output>) {
         for (&duty, active) in &mut self.active_duties {
             for (&validator, signature) in &mut active.parts.0 {
-                signature.forget_refusal();
+                signature.allow_retry();
                 for step in signature.next_steps(&self.cluster) {
                     out.push(Output::Split(SplitRequest { duty, validator, step }));
                 }

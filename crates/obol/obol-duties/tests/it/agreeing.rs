@@ -63,8 +63,9 @@ fn attestation_after_unknown_fork_never_reaches_the_signer() {
     let number = HORIZON * SLOTS_PER_EPOCH;
     let mut operator = Operator::on_duty(number, 1);
     let outputs = operator.decide(number, &value_of(&[(0, data(number, 1))]));
-    assert!(requests(&outputs).is_empty());
-    assert!(refused(&outputs)[0].1.contains("Update Hearth"), "{outputs:?}");
+    // The schedule doesn't even keep such a duty, so it never begins.
+    assert!(outputs.is_empty(), "{outputs:?}");
+    assert!(!operator.workflow.attests_in(&validator(0), Slot::new(number)));
 }
 
 #[test]

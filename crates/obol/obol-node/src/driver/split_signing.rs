@@ -74,8 +74,14 @@ impl Driver {
 
         let name = split.description.sha256();
         let vrf_cache = split.table.and_then(|table| table.vrf_cache.clone());
-        check_queued(self.signing_thread.request_split_step(name, vrf_cache, izar, request))?;
-        Ok(None)
+        let queued = self.signing_thread.request_split_step(name, vrf_cache, izar, request);
+        let is_lost = queued.is_err();
+        check_queued(queued)?;
+        if is_lost {
+            refuse(NoSignature::held_back("the signer's queue is full"))
+        } else {
+            Ok(None)
+        }
     }
 
     pub(super) fn send_parts(&self, parts: &SignatureParts, to: &[OperatorIndex]) {

@@ -339,7 +339,7 @@ mod tests {
         let bits = good.len() - 1;
         for (name, bytes) in [
             ("deneb", replaced(&good, 0, &[4])),
-            ("a fork after heze", replaced(&good, 0, &[9])),
+            ("a fork after izar", replaced(&good, 0, &[10])),
             ("a huge fork", replaced(&good, 0, &[0xff; 8])),
             ("another value offset", replaced(&good, 16, &[21])),
             ("a value offset beyond the end", replaced(&good, 16, &[0xff; 4])),
