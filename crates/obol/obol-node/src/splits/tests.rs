@@ -421,6 +421,7 @@ async fn replaced_share_key_changes_the_code_and_gets_no_share() {
     assert_eq!(cluster.files_of_splits(2), ["share-key"]);
 }
 
+// Shows: split-checked
 #[tokio::test]
 async fn signer_sees_no_split_that_differs_from_the_chain_or_the_cluster() {
     let cluster = Cluster::new(small_key().record()).await;
