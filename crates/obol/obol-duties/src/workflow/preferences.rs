@@ -154,7 +154,16 @@ impl<D: DutyProtocol> Workflow<D> {
                     out,
                 );
             }
-            if are_preferences_overdue(&self.spec, self.awake_since, self.current_slot, duty.slot) {
+            // At the fork to Izar, their consensus can only begin just before the block.
+            let has_just_begun = self.spec.start(duty) == self.spec.slot_start(self.current_slot);
+            if !has_just_begun
+                && are_preferences_overdue(
+                    &self.spec,
+                    self.awake_since,
+                    self.current_slot,
+                    duty.slot,
+                )
+            {
                 out.push(Output::Report(DutyEvent::PreferencesMissing { duty }));
             }
         }
