@@ -145,7 +145,7 @@ impl KeySplitter {
                     Err(_) => {}
                 }
             }
-            Err(failed("hearth xmss-owner has ended"))
+            Err(failed("the child process has ended"))
         };
         tokio::join!(relay, follow).1
     }

@@ -21,8 +21,8 @@ export type SplitStep =
   /** Withdraws the offer, and deletes unfinished splits. */
   | { kind: "cancel" };
 
-/** A split returns the words of its offer. */
-export type SplitResults = { inspect: Inspection; split: string[]; resume: boolean; cancel: null };
+/** `split` and `resume` return the words of the last offer that was made on this computer. */
+export type SplitResults = { inspect: Inspection; split: string[]; resume: string[] | null; cancel: null };
 
 export interface SplitKeyShell {
   /** Opens a dialog for the folder with the keystores, and returns whether one was chosen. */

@@ -128,11 +128,13 @@ impl Dealt {
 
 pub(crate) fn remove_folder(folder: &Path) -> Result<(), UiError> {
     match fs::remove_dir_all(folder) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(UiError::because(ErrorCode::Unwritable, format!("{}: {error}", folder.display())))
-        }
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(unwritable(folder)(error)),
         _ => Ok(()),
     }
+}
+
+pub(crate) fn unwritable(path: &Path) -> impl Fn(io::Error) -> UiError {
+    move |error| UiError::because(ErrorCode::Unwritable, format!("{}: {error}", path.display()))
 }
 
 fn unreadable(path: &Path) -> impl Fn(io::Error) -> UiError {

@@ -5,12 +5,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::client::Client;
-use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::error::UiError;
 use hearth_api::secret::Secret;
 use hearth_api::xmss_splits::{
     ChangeSplitsRequest, LifetimeChoice, PlanSplitsRequest, PlannedSplit, SplitAction, SplitPlan,
     keys_hash, offer_hash,
 };
+use hearth_files::write::replace_private;
 use hearth_obol::cluster::long_matching_words;
 use hearth_signer::keystore::Password;
 use hearth_signer::splits::ShareRecipient;
@@ -20,12 +21,15 @@ use hearth_types::{ClusterId, Root, ValidatorIndex, ValidatorPubkey};
 use hearth_xmss::split::Lifetime;
 use serde::{Deserialize, Serialize};
 
-use crate::dealt::{Dealt, remove_folder};
+use crate::dealt::{Dealt, remove_folder, unwritable};
 use crate::keystores::Keystores;
 use crate::{ClientSurvey, OnProgress, Progress, Stage, read_splits, refused};
 
 /// Room for a split's other files, of which the VRF cache is the largest.
 const SPARE_BYTES: u64 = 16 << 20;
+
+/// Has the hash of the last offer.
+const OFFER_FILE: &str = "offer";
 
 /// What the owner has chosen.
 #[derive(Clone, Debug)]
@@ -146,13 +150,22 @@ impl Handover {
         }
 
         let splits = dealt.iter().map(Dealt::for_offer).collect::<Result<_, _>>()?;
-        self.change(node, SplitAction::Offer { splits }).await?;
         let offer = offer_hash(dealt.iter().map(|dealt| dealt.description.sha256()));
+        let path = self.folder().join(OFFER_FILE);
+        replace_private(&path, offer.to_string().as_bytes()).map_err(unwritable(&path))?;
+        self.change(node, SplitAction::Offer { splits }).await?;
 
         for dealt in dealt {
             dealt.upload(node, self.cluster, on_progress).await?;
         }
         Ok(long_matching_words(&offer).map(str::to_owned).into())
+    }
+
+    /// The words of the last offer that was made on this computer. Never show the owner the node's
+    /// instead, because it could have offered other splits.
+    pub fn offered_words(&self) -> Option<Vec<String>> {
+        let offer: Root = fs::read_to_string(self.folder().join(OFFER_FILE)).ok()?.parse().ok()?;
+        Some(long_matching_words(&offer).map(str::to_owned).into())
     }
 
     /// Finishes the uploads of an interrupted handover, and returns whether there were any.
@@ -221,9 +234,7 @@ impl Handover {
         remove_folder(&order.output)?;
         let folder = self.folder();
         let free_bytes = fs::create_dir_all(&folder).and_then(|()| fs4::available_space(&folder));
-        let free_bytes = free_bytes.map_err(|error| {
-            UiError::because(ErrorCode::Unwritable, format!("{}: {error}", folder.display()))
-        })?;
+        let free_bytes = free_bytes.map_err(unwritable(&folder))?;
         if free_bytes < needed_bytes {
             let megabytes = (needed_bytes - free_bytes).div_ceil(1_000_000);
             return Err(refused(text!(

@@ -28,6 +28,9 @@ use serde::Serialize;
 pub use self::handover::{ChosenKeystore, Handover, Inspection};
 pub use self::other_clients::ClientSurvey;
 
+#[cfg(test)]
+hearth_testkit::temporary_home!();
+
 /// How far the work on one validator's split has come.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Progress {

@@ -93,7 +93,7 @@ export function fakeSplitKey(find: (id: string) => FakeCluster, clock: Clock, pu
   let progress: SplitProgress | null = null;
 
   async function take(cluster: FakeCluster, step: SplitStep): Promise<SplitResults[SplitStep["kind"]]> {
-    if (step.kind === "resume") return false;
+    if (step.kind === "resume") return OFFER_CODE.words;
     if (step.kind === "inspect") {
       const path = (index: string): string =>
         `/media/stick/validator_keys/keystore-m_5326_3600_560048_0_${index}_0.json`;

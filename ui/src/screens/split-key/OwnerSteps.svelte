@@ -134,8 +134,12 @@
       </Form>
     {:else if offer !== undefined}
       {const awaited = $derived(cluster.seats.filter(({ me, number }) => !me && !offer.accepted_by.includes(number)))}
-      <p>{t("splitKey.words.text")}</p>
-      <Words words={wizard.words ?? offer.code.words} />
+      {#if wizard.words !== null && wizard.words.join() === offer.code.words.join()}
+        <p>{t("splitKey.words.text")}</p>
+        <Words words={wizard.words} />
+      {:else if wizard.running === null && wizard.error === null}
+        <Warnings warnings={[t("splitKey.words.other")]} />
+      {/if}
       <p role="status">
         {#if offer.declined_by.length > 0}{t("splitKey.words.declined", {
             names: namesOf(cluster, offer.declined_by),

@@ -39,21 +39,23 @@
   const showsSteps = $derived(isUnderWay || wantsToSplit || (!hasSplits && owners.length + otherOffers.length === 0));
 
   // The offer ends the owner's steps, even if its upload is interrupted.
-  const hasOffered = $derived(wizard.words !== null || ownOffer !== undefined);
+  const hasOffered = $derived(wizard.hasSplit || ownOffer !== undefined);
   $effect(() => {
     if (!hasOffered) return;
     wantsToSplit = false;
     wizard.reset();
   });
   // An upload may have been interrupted, for example because the app was closed.
+  const ownOfferHash = $derived(ownOffer?.code.hash);
   $effect(() => {
-    if (hasSplits) untrack(() => void (wizard.running === null && wizard.error === null && wizard.resume()));
+    if (ownOfferHash !== undefined || hasSplits)
+      untrack(() => void (wizard.running === null && wizard.error === null && wizard.resume()));
   });
 </script>
 
 <Head title={t("splitKey.title")} sentence={t("splitKey.sentence")} />
 <div class="stack gap-4">
-  {#each otherOffers as offer (offer.code.hash)}<Offer {cluster} {offer} />{/each}
+  {#each otherOffers as offer (offer.from)}<Offer {cluster} {offer} />{/each}
 
   {#if view?.keys && owners.length > 0 && !showsSteps}
     {const name = $derived(namesOf(cluster, owners))}
@@ -83,7 +85,7 @@
           <a href={href({ name: "keys", cluster: cluster.id })}>{t("splitKey.toBackup")}</a>
         </p>
       {/if}
-      {#if wizard.words !== null && ownOffer === undefined}<p><strong>{t("splitKey.storeOffline")}</strong></p>{/if}
+      {#if wizard.hasSplit && ownOffer === undefined}<p><strong>{t("splitKey.storeOffline")}</strong></p>{/if}
     </Splits>
   {/if}
 

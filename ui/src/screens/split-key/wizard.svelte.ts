@@ -14,8 +14,9 @@ export class Wizard {
   hasStarted = $state(false);
   /** The words that the owner has compared. */
   code = $state.raw<string[] | null>(null);
-  /** The offer's words, as this computer has computed them. */
+  /** The offer's words, as this computer has computed them. The node could have offered other splits. */
   words = $state.raw<string[] | null>(null);
+  hasSplit = $state(false);
   running = $state<SplitStep["kind"] | null>(null);
   progress = $state.raw<SplitProgress | null>(null);
   error = $state.raw<UiError | null>(null);
@@ -35,7 +36,7 @@ export class Wizard {
   }
 
   async inspect(): Promise<void> {
-    this.words = null;
+    this.hasSplit = false;
     this.inspection = await this.#run({ kind: "inspect" });
   }
 
@@ -46,10 +47,11 @@ export class Wizard {
 
   async split(code: string[], password: string): Promise<void> {
     this.words = await this.#run({ kind: "split", code, password });
+    this.hasSplit = this.words !== null;
   }
 
   async resume(): Promise<void> {
-    await this.#run({ kind: "resume" });
+    this.words = await this.#run({ kind: "resume" });
   }
 
   async stop(): Promise<void> {
@@ -59,7 +61,7 @@ export class Wizard {
   async cancel(): Promise<void> {
     await this.#run({ kind: "cancel" });
     if (this.error !== null) return;
-    this.words = null;
+    this.hasSplit = false;
     this.reset();
   }
 

@@ -96,7 +96,10 @@ async fn take_step(order: Order) -> Result<Value, UiError> {
             let inspection = inspect(node).await?;
             json!(handover.split(node, &inspection, &code, &password, &on_progress).await?)
         }
-        Step::Resume => json!(handover.resume(node, &on_progress).await?),
+        Step::Resume => {
+            handover.resume(node, &on_progress).await?;
+            json!(handover.offered_words())
+        }
         Step::Cancel => handover.cancel(node).await.map(|()| Value::Null)?,
     })
 }

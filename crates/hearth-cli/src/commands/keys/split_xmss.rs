@@ -142,6 +142,7 @@ impl Session<'_> {
         } else if !arguments.keystores.is_empty() {
             self.split(arguments).await?;
         } else if let splits = self.splits().await?
+            && splits.offers.is_empty()
             && self.texts.state(&splits, now_ms()).is_empty()
         {
             say(text::NO_SPLITS);
@@ -245,19 +246,26 @@ impl Session<'_> {
         let mut has_waited = false;
         loop {
             let splits = self.splits().await?;
-            for paragraph in self.texts.state(&splits, now_ms()) {
+            let mut paragraphs = self.texts.state(&splits, now_ms());
+            paragraphs.extend(self.own_offer(&splits));
+            let has_other_offer = splits.offers.iter().any(|offer| !offer.is_own);
+            // With several offers, it wouldn't be clear whose words the user has compared.
+            let asks = is_interactive && has_other_offer && splits.offers.len() == 1;
+            if has_other_offer && !asks {
+                paragraphs.push(text::ACCEPT_BY_WORDS.to_owned());
+            }
+            for paragraph in paragraphs {
                 if self.printed.insert(paragraph.clone()) {
                     say(paragraph);
                 }
             }
 
-            if let Some(offer) = splits.offers.iter().find(|offer| !offer.is_own) {
-                if is_interactive {
-                    confirm(text::COMPARE_OFFER, "match", "--accept WORDS")?;
-                    self.accept_offer(offer.code.hash).await?;
-                    continue;
-                }
-                say("If the owner has the same words: hearth keys split-xmss --accept WORDS");
+            if asks && let Some(offer) = splits.offers.first() {
+                confirm(&text::compare_offer(&offer.code.words), "match", "--accept WORDS")?;
+                self.accept_offer(offer.code.hash).await?;
+                continue;
+            }
+            if has_other_offer {
                 return Ok(());
             }
 
@@ -278,6 +286,12 @@ impl Session<'_> {
             }
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    fn own_offer(&self, splits: &SplitsView) -> Option<String> {
+        let offer = splits.offers.iter().find(|offer| offer.is_own)?;
+        let words = self.handover.offered_words().filter(|words| *words == offer.code.words);
+        Some(words.map_or_else(|| text::OTHER_OFFER.to_owned(), |words| text::own_offer(&words)))
     }
 
     /// Returns `None` if the other nodes take too long.

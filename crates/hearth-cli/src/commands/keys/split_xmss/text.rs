@@ -20,7 +20,9 @@ pub(super) const NO_OTHER_CLIENT: &str = "Hearth can't see other computers. If a
      these keys, the validators can be slashed. Are you sure that no client has them, or their mnemonic?";
 pub(super) const COMPARE_CODE: &str = "Have every operator read you the code from their own node, on a call. If it \
      differs, someone else could get their share. Does everyone have the same code?";
-pub(super) const COMPARE_OFFER: &str = "Compare the words with the owner and the other operators, on a call. Does everyone have the same words?";
+pub(super) const OTHER_OFFER: &str = "\nYour node's offer isn't the last one that was made on this computer. If you made it \
+     on another one, read the words there. Otherwise, don't let anyone accept it, and run: hearth keys split-xmss --cancel";
+pub(super) const ACCEPT_BY_WORDS: &str = "To accept an offer, enter the words that its owner reads to you: hearth keys split-xmss --accept WORDS";
 pub(super) const STORE_OFFLINE: &str = "Store each keystore offline now, with its two caches and its updated \
      signing_protection file. You'll need all of them to renew the split. Never load them into a validator \
      client while the cluster signs.";
@@ -65,11 +67,8 @@ impl SplitTexts {
 
     fn offer(&self, offer: &OfferView) -> Vec<String> {
         if offer.is_own {
-            let mut paragraphs = vec![own_offer(&offer.code.words)];
-            if !offer.declined_by.is_empty() {
-                paragraphs.push(format!("Declined by {}.", self.names(offer.declined_by.clone())));
-            }
-            return paragraphs;
+            let declined = offer.declined_by.iter().map(|number| self.names([*number]));
+            return declined.map(|name| format!("Your offer was declined by {name}.")).collect();
         }
 
         let bytes = offer.splits.iter().map(|split| split.table_bytes).fold(0, u64::saturating_add);
@@ -193,6 +192,13 @@ pub(super) fn code(words: &[String]) -> String {
 pub(super) fn own_offer(words: &[String]) -> String {
     format!(
         "\nYour offer's words, which each operator compares with yours before accepting:\n{}\n",
+        rows(words)
+    )
+}
+
+pub(super) fn compare_offer(words: &[String]) -> String {
+    format!(
+        "Do the owner and every other operator have these words? Ask them on a call.\n{}\n",
         rows(words)
     )
 }
