@@ -39,7 +39,7 @@ const HANDOVER_SLOTS: u64 = 5;
 const HANDOVER_MS_PER_VALIDATOR: u64 = 2_000;
 /// The epochs that a new signer sits out, counting the one in which it accepts its share.
 const SIT_OUT_EPOCHS: u64 = 3;
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// How far the handover of the new keys has come.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
@@ -243,6 +243,10 @@ impl Operators {
         let mut waiting = Vec::from_iter(1..=self.count);
         while !waiting.is_empty() {
             sleep(POLL_INTERVAL).await;
+            if self.progress.borrow().stage == HandoverStage::Registered {
+                continue;
+            }
+
             for number in waiting.clone() {
                 match self.take_operators_step(number).await {
                     Ok(true) => waiting.retain(|other| *other != number),

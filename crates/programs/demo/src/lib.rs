@@ -547,7 +547,10 @@ impl Demo {
 
 /// Applies the demo's options to a new chain. Their slots count from `first_slot`.
 fn configure_chain(mut chain: Chain, options: &Options, first_slot: Slot) -> Chain {
-    if options.all_duties {
+    if options.all_duties && options.fork == ForkName::Izar {
+        // These are all the duties that Izar has.
+        chain = chain.with_blocks_every(1).with_payload_committee();
+    } else if options.all_duties {
         chain = chain.with_all_duties();
     }
     if options.full_blocks {
@@ -556,7 +559,8 @@ fn configure_chain(mut chain: Chain, options: &Options, first_slot: Slot) -> Cha
     if options.fork >= ForkName::Gloas {
         chain = chain.with_gas_limit(GAS_LIMIT);
     }
-    chain = chain.with_mainnet_amounts();
+    // The tables of the splits don't move while a node proposes.
+    chain = chain.with_blocks_from(first_slot).with_mainnet_amounts();
     if let Some(slot) = options.stolen_from {
         chain =
             chain.with_stolen_key(ValidatorIndex::new(0), first_slot.saturating_add(slot.get()));

@@ -52,6 +52,8 @@ pub(super) struct Service {
     /// The chain's validators propose in every slot that is a multiple of this. Others propose in
     /// the rest.
     proposes_every: Option<u64>,
+    /// They don't propose before this slot.
+    proposes_from: Slot,
     /// Fee recipient of the builder's blocks, if there is a builder.
     builder: Option<ExecutionAddress>,
     /// Latest registration of each validator with the builder.
@@ -110,6 +112,13 @@ impl Chain {
         self.service.proposes_every = Some(slots);
         self.spec.preset = Preset::MINIMAL;
         self.with_room_for_attestations()
+    }
+
+    /// Assigns no blocks before this slot.
+    #[must_use]
+    pub const fn with_blocks_from(mut self, slot: Slot) -> Self {
+        self.service.proposes_from = slot;
+        self
     }
 
     /// Assigns all duties with mainnet's preset, and the block of every slot that is a multiple of
@@ -208,6 +217,10 @@ impl Chain {
 
     /// Proposer duty of `slot`.
     pub fn proposer(&self, slot: Slot) -> Option<ProposerDuty> {
+        if slot < self.service.proposes_from {
+            return None;
+        }
+
         let count = u64::try_from(self.validators.len()).ok()?;
         let turn = self
             .service
