@@ -20,8 +20,7 @@ pub(super) fn rule_against(chain: &Chain, schedule: &Schedule, duty: Duty) -> Op
         return None;
     }
 
-    let izar = spec.first_slot(spec.izar()?.epoch);
-    let period = duty.slot.saturating_sub((duty.slot.get() - izar.get()) % u64::from(USUAL_PERIOD));
+    let period = period_start(spec.first_slot(spec.izar()?.epoch), duty.slot);
     let needed: &[DutyKind] = match duty.kind {
         DutyKind::PayloadAttestation if is_second_payload_vote(chain, period, duty.slot) => {
             return Some("second in its period");
@@ -34,6 +33,11 @@ pub(super) fn rule_against(chain: &Chain, schedule: &Schedule, duty: Duty) -> Op
 
     let lacks_signers = |kind| has_two_out(spec, schedule, period, Duty { kind, ..duty });
     if needed.iter().copied().any(lacks_signers) { Some("skipped period") } else { None }
+}
+
+/// The first slot of the period with `slot`, in a split that begins in slot `first`.
+fn period_start(first: Slot, slot: Slot) -> Slot {
+    slot.saturating_sub((slot.get() - first.get()) % u64::from(USUAL_PERIOD))
 }
 
 /// Whether the validator that has the duty in `slot` already had it in this period.
@@ -59,4 +63,36 @@ fn has_two_out(spec: &ChainSpec, schedule: &Schedule, period: Slot, duty: Duty) 
     });
     let out = skipping.chain(schedule.unhealthy(&time)).map(|outage| outage.operator);
     BTreeSet::from_iter(out).len() >= 2
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::chain_spec;
+    use hearth_types::ForkName;
+    use rand::SeedableRng as _;
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+    use crate::home_day::rates::{DAY, SLOTS_PER_EPOCH, SLOTS_PER_PROPOSAL};
+    use crate::world::IZAR_EPOCH;
+
+    /// One day says little about this, because it depends on when its power cuts end.
+    #[test]
+    fn skipped_periods_cost_up_to_seven_blocks_on_an_average_day() {
+        let spec = chain_spec(ForkName::Izar, SLOTS_PER_EPOCH);
+        assert_eq!(spec.slot_ms(), SLOT_MS);
+
+        let lost = |seed| {
+            let schedule = Schedule::draw(&mut ChaCha8Rng::seed_from_u64(seed));
+            let blocks = DAY.filter(|slot| slot.is_multiple_of(SLOTS_PER_PROPOSAL)).map(Slot::new);
+            let is_lost = |slot: &Slot| {
+                let period = period_start(Slot::new(IZAR_EPOCH * SLOTS_PER_EPOCH), *slot);
+                let duty = Duty { slot: *slot, kind: DutyKind::Proposer };
+                has_two_out(&spec, &schedule, period, duty)
+            };
+            blocks.filter(is_lost).count()
+        };
+        let mean = (0..200).map(lost).sum::<usize>() as f64 / 200.0;
+        assert_eq!(mean.round(), 7.0, "{mean}");
+    }
 }
