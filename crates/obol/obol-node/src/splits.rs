@@ -7,6 +7,7 @@
 //! handover   the user's steps, from the share key to the accepted split
 //! checks     compares a description with the chain and the cluster
 //! own_offer  the encrypted shares that the peers have yet to fetch
+//! last_share shows after a crash that the share key has done its job
 //! peers      exchanges statuses, and answers requests
 //! fetch      gets a table, checks it, and has the signer read it
 //! transfer   which piece comes next, and from whom
@@ -22,6 +23,7 @@
 //! trial         one trial signature, and what it shows
 //! trial_timing  when trials are made
 //! takeover      the vote on when a renewal begins to sign
+//! history       what this node has seen of every split that it has held
 //! turns         which split signs in which epoch
 //! active        that result, for the event loop
 //! ```
@@ -35,6 +37,8 @@ mod delivery;
 mod fetch;
 mod handover;
 pub(crate) mod held;
+mod history;
+mod last_share;
 mod own_offer;
 mod pace;
 mod peers;

@@ -26,6 +26,8 @@ pub(super) struct SplitLeaves {
     validator: ValidatorPubkey,
     epochs: Range<Epoch>,
     own: LeafRange,
+    /// Those of all splits that this node has held, even if it has destroyed them.
+    cluster_leaves: Vec<LeafRange>,
     /// Includes the leaves of all earlier splits.
     used: UsedLeaves,
 }
@@ -36,6 +38,7 @@ impl From<&ActiveSplit> for SplitLeaves {
             validator: split.description.context().validator,
             epochs: split.epochs.clone(),
             own: split.description.leaves(),
+            cluster_leaves: split.cluster_leaves.clone(),
             used: split.description.used_leaves(),
         }
     }
@@ -58,7 +61,7 @@ impl RecentLeaves {
         let mut validators = BTreeSet::new();
         for &(epoch, validator, leaf) in &self.0 {
             let mut splits = splits.iter().filter(|split| split.validator == validator);
-            let is_ours = splits.clone().any(|split| contains(split.own, leaf));
+            let is_ours = splits.clone().any(|split| split.is_ours(leaf));
             let is_acknowledged = Some(epoch) <= acknowledged_until;
             if !is_ours && !is_acknowledged && splits.any(|split| split.objects_to(leaf, epoch)) {
                 validators.insert(validator);
@@ -69,6 +72,10 @@ impl RecentLeaves {
 }
 
 impl SplitLeaves {
+    fn is_ours(&self, leaf: u32) -> bool {
+        self.cluster_leaves.iter().any(|range| contains(*range, leaf))
+    }
+
     /// Whether a leaf that isn't this split's must not have signed in `epoch`.
     fn objects_to(&self, leaf: u32, epoch: Epoch) -> bool {
         if self.epochs.is_empty() {
@@ -79,7 +86,7 @@ impl SplitLeaves {
         self.epochs.contains(&epoch) || (handover.contains(&epoch) && !self.may_follow(leaf))
     }
 
-    /// Whether `leaf` may be that of an earlier split, which this node has destroyed or never had.
+    /// Whether `leaf` may be that of an earlier split, which this node never had.
     /// The key's lower half counts as used too, but no split lies there.
     fn may_follow(&self, leaf: u32) -> bool {
         let is_in_upper_half = leaf.checked_ilog2() >= self.own.first().checked_ilog2();
@@ -100,13 +107,16 @@ mod tests {
 
     const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
 
-    /// A split with 100 leaves, of a key with 4,096. An earlier one had the leaves from 2,500.
+    /// A split with 100 leaves, of a key with 4,096. Another cluster's had the leaves from 2,500,
+    /// and this node has destroyed one with those from 2,700.
     fn split(first: u32, from: u64, until: u64) -> SplitLeaves {
         let own = LeafRange::new(first, first + 99).unwrap();
+        let destroyed = LeafRange::new(2_700, 2_799).unwrap();
         let mut used = UsedLeaves::default();
         used.add_lower_half(12);
-        used.add([own, LeafRange::new(2_500, 2_599).unwrap()]);
-        SplitLeaves { validator: VALIDATOR, epochs: Epoch::new(from)..Epoch::new(until), own, used }
+        used.add([own, destroyed, LeafRange::new(2_500, 2_599).unwrap()]);
+        let (epochs, cluster_leaves) = (Epoch::new(from)..Epoch::new(until), vec![own, destroyed]);
+        SplitLeaves { validator: VALIDATOR, epochs, own, cluster_leaves, used }
     }
 
     fn seen(validator: ValidatorPubkey, epoch: u64, leaf: u32) -> RecentLeaves {
@@ -127,7 +137,8 @@ mod tests {
             ("a renewal whose takeover this node has missed", 20, 3_510, false),
             ("a client that counts from zero", 20, 20, true),
             ("a client that has imported the used leaves", 20, 3_100, true),
-            ("an earlier split that signs on", 10, 2_510, true),
+            ("a split that this node has destroyed", 20, 2_710, false),
+            ("another cluster's split that signs on", 10, 2_510, true),
             ("an earlier split, before the takeover", 9, 2_510, false),
             ("a client just before the first epoch", 8, 8, true),
             ("the same with the used leaves", 9, 3_100, true),

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use hearth_duties::{IzarKey, IzarKeys};
 use hearth_types::{Epoch, ValidatorPubkey};
+use hearth_xmss::LeafRange;
 use hearth_xmss::split::{Combiner, Description, Signable, TableLeaf};
 
 /// A table that matches its split's description.
@@ -48,6 +49,8 @@ pub(crate) struct ActiveSplit {
     pub(crate) epochs: Range<Epoch>,
     /// `None` while the table is being fetched or checked.
     pub(crate) table: Option<Arc<OpenTable>>,
+    /// The leaves of every split of the validator that this node has ever held.
+    pub(crate) cluster_leaves: Vec<LeafRange>,
 }
 
 #[derive(Clone, Default)]

@@ -6,9 +6,14 @@ use std::collections::BTreeSet;
 use hearth_api::key_registration::RegisteredKey;
 use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, LockHash, OperatorIndex, ValidatorIndex, ValidatorPubkey};
-use hearth_xmss::KeyRecord;
 use hearth_xmss::split::{Description, SplitContext};
+use hearth_xmss::{KeyRecord, UsedLeaves};
 use thiserror::Error;
+
+/// An eighth of a full key's upper half. It's well above what the dealer lets the operators add,
+/// because that stays in the owner's files, and so is in every later description.
+const MAX_NEW_USED_LEAVES: u64 = 1 << 28;
+const FULL_KEY_LOG_LIFETIME: u8 = 32;
 
 /// What the cluster lock says.
 #[derive(Clone, Debug)]
@@ -33,6 +38,8 @@ pub(super) enum Mismatch {
     Key,
     #[error("{}", text!("splits.mismatch.ended"))]
     Ended,
+    #[error("{}", text!("splits.mismatch.usedLeaves"))]
+    UsedLeaves,
 }
 
 /// What the node knows about the chain.
@@ -101,6 +108,17 @@ impl Members {
         }
         Ok(())
     }
+}
+
+/// Adds a description's used leaves to the `known` ones, unless that would use up much of the key.
+pub(super) fn add_used_leaves(
+    known: &mut UsedLeaves,
+    description: &Description,
+) -> Result<(), Mismatch> {
+    known.add_lower_half(FULL_KEY_LOG_LIFETIME);
+    let limit = known.count() + MAX_NEW_USED_LEAVES;
+    known.merge(&description.used_leaves());
+    if known.count() > limit { Err(Mismatch::UsedLeaves) } else { Ok(()) }
 }
 
 /// Without a VRF root from the beacon node, the key identifies the registration.

@@ -1,5 +1,7 @@
 //! The user's steps in a handover: the share key, the offer, and accepting it. Also destroys splits.
 
+use std::collections::BTreeMap;
+
 use hearth_api::error::UiError;
 use hearth_api::xmss_splits::{DealtSplit, MAX_OFFERED_SPLITS, SplitAction, SplitsView};
 use hearth_home::clock;
@@ -10,10 +12,11 @@ use hearth_text::text;
 use hearth_types::{OperatorIndex, Root};
 use hearth_xmss::split::Description;
 
-use super::Delivery;
+use super::checks::add_used_leaves;
 use super::own_offer::{OwnOffer, OwnSplit};
 use super::state::Stored;
 use super::tables::table_bytes;
+use super::{Delivery, last_share};
 
 const _: () = assert!(MAX_OFFERED_SPLITS == MAX_OFFERED, "an offer has to reach the peers");
 
@@ -24,11 +27,7 @@ impl Delivery {
     pub async fn change(&self, action: SplitAction) -> Result<SplitsView, UiError> {
         match action {
             SplitAction::Start => self.start().await?,
-            SplitAction::Cancel => {
-                let _shares = self.shares_lock.lock().await;
-                self.store_offer(OwnOffer::default()).await?;
-                self.destroy_share_key().await?;
-            }
+            SplitAction::Cancel => self.cancel().await?,
             SplitAction::Offer { splits } => Box::pin(self.offer(splits)).await?,
             SplitAction::Accept { offer } => Box::pin(self.accept_offer(offer)).await?,
             SplitAction::Decline { offer } => self.update(|state| {
@@ -49,8 +48,20 @@ impl Delivery {
         Ok(())
     }
 
-    /// The caller has locked the shares, as for the next two.
+    async fn cancel(&self) -> Result<(), UiError> {
+        let _shares = self.shares_lock.lock().await;
+        let unshared = self.state().unshared_splits(&self.node.members);
+        self.store_offer(OwnOffer::default()).await?;
+        self.destroy_share_key().await?;
+        for split in unshared {
+            self.destroy_share(split).await?;
+        }
+        Ok(())
+    }
+
+    /// The caller has locked the shares, as for the next four.
     pub(super) async fn create_share_key(&self) -> Result<(), UiError> {
+        self.in_folder(|folder| last_share::remove(folder.0)).await?;
         let key = self.ask_signer(NewShareKey).await?.map_err(signer_refused)?;
         let recipient = key.recipient.clone();
         self.in_folder(move |folder| folder.store_share_key(&key)).await?;
@@ -64,7 +75,30 @@ impl Delivery {
             state.recipient = None;
             state.asks_for_keys = false;
         });
-        Ok(())
+        self.in_folder(|folder| last_share::remove(folder.0)).await
+    }
+
+    /// Destroys the share key once it has opened all shares. A recording of them is then worthless.
+    pub(super) async fn destroy_spent_key(&self) -> Result<(), UiError> {
+        let last = self.in_folder(|folder| Ok(last_share::read(folder.0))).await?;
+        let is_spent = last.is_some_and(|split| self.state().splits.contains_key(&split));
+        if is_spent { self.destroy_share_key().await } else { Ok(()) }
+    }
+
+    /// Accepts this node's own shares of the stored offer, if that's still to do.
+    pub(super) async fn finish_offer(&self) -> Result<(), UiError> {
+        let mut offer = self.state().offer.clone();
+        let mut parcels = Vec::new();
+        for parcel in offer.take_own_parcels() {
+            parcels.push((parse(&parcel.description)?, parcel));
+        }
+        if parcels.is_empty() {
+            return Ok(());
+        }
+
+        self.accept(parcels).await?;
+        self.update(|state| state.asks_for_keys = false);
+        self.store_offer(offer).await
     }
 
     pub(super) async fn store_offer(&self, offer: OwnOffer) -> Result<(), UiError> {
@@ -80,7 +114,6 @@ impl Delivery {
 
         let members = &self.node.members;
         let mut offer = OwnOffer::default();
-        let mut parcels = Vec::new();
         for DealtSplit { description, shares } in splits {
             let parsed = parse(&description)?;
             if shares.len() != members.operators.len() {
@@ -88,19 +121,27 @@ impl Delivery {
             }
 
             let mut shares = Vec::from_iter(shares.into_iter().map(Some));
-            let share = shares.get_mut(members.me.position()).and_then(Option::take);
-            let share = share.ok_or_else(damaged)?;
-            offer.0.push(((&parsed).into(), OwnSplit { description: description.clone(), shares }));
-            parcels.push((parsed, Parcel { description, share }));
+            let own_share = shares.get_mut(members.me.position()).and_then(Option::take);
+            offer.0.push(((&parsed).into(), OwnSplit { description, shares, own_share }));
         }
 
-        // The others only hear of an offer that this node's own signer has accepted.
         let _shares = self.shares_lock.lock().await;
-        self.accept(parcels).await?;
-        self.update(|state| state.asks_for_keys = false);
+        let offered = offer.summary();
+        let holds_any = || offered.iter().any(|it| self.state().splits.contains_key(&it.split));
+        let has_key = self.state().recipient.is_some();
+        if !has_key && !holds_any() {
+            return Err(no_share_key());
+        }
+
+        // The offer is stored first, because the owner deletes the shares of an accepted split.
+        let previous = self.state().offer.clone();
         self.store_offer(offer).await?;
+        let result = self.finish_offer().await;
+        if result.is_err() && !holds_any() {
+            self.store_offer(previous).await?;
+        }
         self.peer_changed.notify_one();
-        Ok(())
+        result
     }
 
     async fn accept_offer(&self, offer: Root) -> Result<(), UiError> {
@@ -146,10 +187,12 @@ impl Delivery {
     /// Checks all new splits, and only then hands them to the signer.
     async fn accept(&self, mut parcels: Vec<(Description, Parcel)>) -> Result<(), UiError> {
         parcels.retain(|(description, _)| !self.state().splits.contains_key(&description.sha256()));
-        if parcels.is_empty() {
-            return Ok(());
-        }
+        let Some(last) = parcels.last().map(|(description, _)| description.sha256()) else {
+            return self.destroy_spent_key().await;
+        };
 
+        let used = self.in_folder(|folder| folder.used()).await?;
+        let mut known = BTreeMap::new();
         let chain = self.chain().await?;
         let view = self.node_view();
         let mut needed: u64 =
@@ -158,7 +201,12 @@ impl Delivery {
             let context = description.context();
             let registered =
                 view.node.stake.keys.of(context.validator).and_then(|it| it.registered);
-            self.node.members.check(description, chain, registered).map_err(|reason| {
+            let known = known.entry(context.validator).or_insert_with(|| {
+                let of_key = used.keys().get(&description.record().key);
+                of_key.map(|it| it.used_leaf_ranges.clone()).unwrap_or_default()
+            });
+            let checked = self.node.members.check(description, chain, registered);
+            checked.and_then(|()| add_used_leaves(known, description)).map_err(|reason| {
                 let index = context.validator_index;
                 UiError::value_refused(text!("splits.mismatch", index, reason))
             })?;
@@ -168,11 +216,12 @@ impl Delivery {
         room.map_err(|error| UiError::value_refused(error.to_string()))?;
 
         let key = self.in_folder(|folder| folder.share_key()).await?;
-        let key = key.ok_or_else(|| UiError::value_refused(text!("splits.noShareKey")))?;
+        let key = key.ok_or_else(no_share_key)?;
         for (parsed, Parcel { description, share }) in parcels {
             let encrypted_share = HexBytes(hex::decode(share).map_err(|_| damaged())?);
             let request = AcceptSplit { key: key.clone(), description, encrypted_share };
             let stored = self.ask_signer(request).await?.map_err(signer_refused)?;
+            self.in_folder(move |folder| last_share::write(folder.0, last)).await?;
             self.in_folder(move |folder| folder.store(&stored)).await?;
 
             let split = parsed.sha256();
@@ -181,13 +230,17 @@ impl Delivery {
             self.has_table_work.notify_one();
         }
 
-        // A recording of the encrypted shares is worthless from now on.
-        self.destroy_share_key().await
+        self.destroy_spent_key().await
     }
 
     /// Destroys this node's share of a split, and deletes its table. Its leaves stay used.
     pub(crate) async fn destroy(&self, split: Root) -> Result<(), UiError> {
         let _shares = self.shares_lock.lock().await;
+        self.destroy_share(split).await
+    }
+
+    /// The caller has locked the shares.
+    async fn destroy_share(&self, split: Root) -> Result<(), UiError> {
         if self.state().offer.summary().iter().any(|offered| offered.split == split) {
             self.store_offer(OwnOffer::default()).await?;
         }
@@ -209,6 +262,10 @@ fn parse(description: &str) -> Result<Description, UiError> {
 
 fn damaged() -> UiError {
     UiError::value_refused(text!("splits.damaged"))
+}
+
+fn no_share_key() -> UiError {
+    UiError::value_refused(text!("splits.noShareKey"))
 }
 
 fn signer_refused(reason: SplitRefusal) -> UiError {

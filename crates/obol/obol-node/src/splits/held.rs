@@ -26,5 +26,7 @@ pub(crate) type HeldSplits = BTreeMap<Root, HeldSplit>;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct SigningReport {
     pub(crate) splits: BTreeMap<Root, SplitSigning>,
+    /// The splits with which at least one quorum has made the trial signature.
+    pub(crate) signed: BTreeSet<Root>,
     pub(crate) last_trial: Option<TrialView>,
 }

@@ -19,6 +19,9 @@ pub(super) struct OwnSplit {
     pub(super) description: String,
     /// As hex, in the operators' order. `None` once that operator has accepted the split.
     pub(super) shares: Vec<Option<String>>,
+    /// This node's share, until its signer has accepted the whole offer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) own_share: Option<String>,
 }
 
 /// It's empty if there is no offer.
@@ -28,6 +31,19 @@ pub(super) struct OwnOffer(pub(super) Vec<(OfferedSplit, OwnSplit)>);
 impl OwnOffer {
     pub(super) fn summary(&self) -> Vec<OfferedSplit> {
         self.0.iter().map(|(offered, _)| *offered).collect()
+    }
+
+    /// The others only hear of an offer that this node's own signer has accepted.
+    pub(super) fn announced(&self) -> Vec<OfferedSplit> {
+        let is_accepted = self.0.iter().all(|(_, own)| own.own_share.is_none());
+        if is_accepted { self.summary() } else { Vec::new() }
+    }
+
+    pub(super) fn take_own_parcels(&mut self) -> Vec<Parcel> {
+        let take = |(_, own): &mut (OfferedSplit, OwnSplit)| {
+            Some(Parcel { share: own.own_share.take()?, description: own.description.clone() })
+        };
+        self.0.iter_mut().filter_map(take).collect()
     }
 
     pub(super) fn parcel(&self, split: Root, operator: OperatorIndex) -> Option<Parcel> {

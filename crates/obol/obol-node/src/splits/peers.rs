@@ -37,17 +37,18 @@ impl Delivery {
             SplitRequest::UsedLeaves(keys) => Some(encode(&self.used_leaves(keys).await.ok()?)),
             SplitRequest::Parcel(split) => Some(encode(&self.state().offer.parcel(split, from)?)),
             SplitRequest::VrfCache { split, offset } => {
-                self.serve(split, FilePosition { file: SplitFile::VrfCache, offset }).await
+                self.serve(from, split, FilePosition { file: SplitFile::VrfCache, offset }).await
             }
             SplitRequest::Table { split, offset } => {
-                self.serve(split, FilePosition { file: SplitFile::Table, offset }).await
+                self.serve(from, split, FilePosition { file: SplitFile::Table, offset }).await
             }
         }
     }
 
-    async fn serve(&self, split: Root, at: FilePosition) -> Option<Vec<u8>> {
+    async fn serve(&self, peer: OperatorIndex, split: Root, at: FilePosition) -> Option<Vec<u8>> {
         let phase = self.state().splits.get(&split)?.transfer.phase();
-        if phase != Phase::Checked || !self.may_transfer() {
+        if phase != Phase::Checked || !self.state().pace.admit(peer, &self.node.spec, clock::now())
+        {
             return None;
         }
         let piece = self.on_tables(move |tables| tables.read(split, at, PIECE_BYTES)).await;
@@ -105,6 +106,8 @@ impl Delivery {
     }
 
     pub(super) async fn follow_peers(&self) {
+        // A crash may have interrupted a handover.
+        self.peer_changed.notify_one();
         loop {
             self.peer_changed.notified().await;
             if let Err(error) = self.act_on_statuses().await {
@@ -115,13 +118,16 @@ impl Delivery {
         }
     }
 
-    /// Creates a share key if a peer asks for one, and removes the shares that have arrived.
+    /// Creates a share key if a peer asks for one, and removes the shares that have arrived. Also
+    /// finishes an interrupted handover.
     pub(super) async fn act_on_statuses(&self) -> Result<(), UiError> {
         let _shares = self.shares_lock.lock().await;
+        self.destroy_spent_key().await?;
         if self.state().needs_key() {
             self.create_share_key().await?;
         }
 
+        Box::pin(self.finish_offer()).await?;
         let offer = {
             let state = self.state();
             let mut offer = state.offer.clone();

@@ -86,7 +86,7 @@ impl State {
         SplitStatus {
             asks_for_keys: self.asks_for_keys,
             recipient: self.recipient.as_ref().map(|key| hex::encode(key.as_bytes())),
-            offer: self.offer.summary(),
+            offer: self.offer.announced(),
             declined: self.declined.values().copied().collect(),
             held: held.collect(),
         }
@@ -110,6 +110,19 @@ impl State {
             status.offer.clear();
         }
         self.peers.insert(peer, status);
+    }
+
+    /// The splits in this node's offer that no other operator is known to have accepted.
+    pub(super) fn unshared_splits(&self, of: &Members) -> Vec<Root> {
+        let is_unshared = |split: &Root| {
+            // The offer and the trials still show a peer that hasn't been heard since a restart.
+            let lacks_it = |peer| {
+                let held = self.peers.get(&peer).and_then(|status| status.holding(*split));
+                held.is_none() && self.offer.parcel(*split, peer).is_some()
+            };
+            of.peers().all(lacks_it) && !self.signing.signed.contains(split)
+        };
+        self.offer.summary().iter().map(|offered| offered.split).filter(is_unshared).collect()
     }
 
     pub(super) fn needs_key(&self) -> bool {

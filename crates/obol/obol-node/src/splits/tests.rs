@@ -1,5 +1,6 @@
 //! Four nodes with real signers and files, whose steps the tests take one by one.
 
+mod interruptions;
 mod renewal;
 
 use std::fs;
@@ -8,7 +9,6 @@ use std::sync::{Arc, Mutex};
 
 use hearth_api::error::UiError;
 use hearth_api::key_registration::{KeyStage, KeyStatus, RegisteredKey};
-use hearth_api::publish::ViewSender;
 use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_api::xmss_splits::{
     DealtSplit, LifetimeChoice, PlanSplitsRequest, PlannedSplit, SplitAction, SplitFile, SplitPlan,
@@ -18,6 +18,7 @@ use hearth_home::Installation;
 use hearth_monitor::status::StatusSender;
 use hearth_signer::splits::{ShareRecipient, SplitFolder};
 use hearth_signer_process::{Chain, OpenHistory, Registrations, Seat, SignerPlace};
+use hearth_status::{Publisher, judge};
 use hearth_testkit::{chain_spec, cluster_view, operator};
 use hearth_text::text;
 use hearth_types::{
@@ -67,7 +68,7 @@ fn free_space(path: &Path) -> std::io::Result<u64> {
 
 struct Cluster {
     root: TempDir,
-    view: ViewSender,
+    view: Publisher,
     public_network: Option<Network>,
     /// `None` while a node is stopped.
     nodes: Arc<Mutex<[Option<SplitsHandle>; 4]>>,
@@ -85,7 +86,7 @@ impl Cluster {
     async fn new(record: KeyRecord) -> Self {
         let mut cluster = Self {
             root: tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap(),
-            view: ViewSender::new(NodeView::default()),
+            view: Publisher::new(judge(NodeView::default())),
             public_network: None,
             nodes: Arc::default(),
             signers: Default::default(),
@@ -113,7 +114,7 @@ impl Cluster {
                 vrf_root: Some(vrf_root),
             }),
         }];
-        self.view.send(view);
+        self.view.publish(judge(view));
     }
 
     fn folder(&self, position: usize) -> PathBuf {
@@ -446,6 +447,12 @@ async fn signer_sees_no_split_that_differs_from_the_chain_or_the_cluster() {
         assert_eq!(remedy(cluster.offer(&deal_small(&plan)).await), expected);
     }
 
+    let mut forged = plan.clone();
+    forged.splits[0].remembered.add(LeafRange::new(1 << 31, (1 << 31) + (1 << 28)));
+    let refusal = remedy(cluster.offer(&deal_small(&forged)).await);
+    assert_eq!(refusal, mismatch(9, Mismatch::UsedLeaves));
+    assert_eq!(cluster.files_of_splits(0), ["share-key"]);
+
     let offer = cluster.offer(&deal_small(&plan)).await.unwrap();
     let (right, other) = (small_key().record(), TestKey::new(2, CHAIN_ID).record());
     for (record, reason) in [
@@ -485,7 +492,8 @@ async fn copied_offer_neither_displaces_the_real_one_nor_swaps_its_description()
     assert_eq!(cluster.accept(1, offer).await.unwrap().splits[0].hash, dealt.hash);
     assert!(cluster.node(0).state().offer.parcel(dealt.hash, operator(1)).is_none());
 
-    cluster.change(0, SplitAction::Cancel).await.unwrap();
+    let canceled = cluster.change(0, SplitAction::Cancel).await.unwrap();
+    assert_eq!(canceled.splits.len(), 1, "another operator has it");
     assert_eq!(remedy(cluster.accept(2, offer).await), text!("splits.notAsOffered"));
 }
 

@@ -93,6 +93,10 @@ pub(super) const fn floors_of(standing: Standing) -> Floors {
 }
 
 impl TrialOutcome {
+    pub(super) fn some_quorum_signs(&self) -> bool {
+        !self.proven.is_empty()
+    }
+
     /// Whether there's no reason to try again soon.
     pub(super) fn is_complete(&self) -> bool {
         let is_settled = |floors: &Floors| floors.epoch.is_some() && floors.period.is_some();

@@ -1,7 +1,8 @@
 //! Which of a validator's splits signs in which epoch, and when a split is no longer needed.
 //!
 //! In each epoch, the newest split that has taken over signs. If none has, the oldest one that
-//! covers the epoch does. So every covered epoch has exactly one split.
+//! covers the epoch does, and those that a quorum has signed with go first. So every covered epoch
+//! has exactly one split, and an abandoned one doesn't keep a node from the others' split.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -17,10 +18,16 @@ pub(super) struct PlannedSplit {
     used_leaves: u64,
     lifetime: Range<Epoch>,
     takeover: Option<Epoch>,
+    /// This node has seen a quorum make the trial signature.
+    has_signed: bool,
 }
 
 impl PlannedSplit {
-    pub(super) fn new(description: &Description, takeover: Option<Epoch>) -> Self {
+    pub(super) fn new(
+        description: &Description,
+        takeover: Option<Epoch>,
+        has_signed: bool,
+    ) -> Self {
         let lifetime = description.lifetime();
         let end = lifetime.first_epoch.saturating_add(lifetime.epochs.into());
         Self {
@@ -28,6 +35,7 @@ impl PlannedSplit {
             used_leaves: description.used_leaves().count(),
             lifetime: lifetime.first_epoch..end,
             takeover,
+            has_signed,
         }
     }
 
@@ -77,8 +85,9 @@ impl SplitPlan {
 
     fn signing_in(&self, epoch: Epoch) -> Option<Root> {
         let newest = self.0.iter().rfind(|split| split.has_taken_over(epoch));
-        let oldest = self.0.iter().find(|split| split.lifetime.contains(&epoch));
-        newest.or(oldest).map(|split| split.name)
+        let mut covering = self.0.iter().filter(|split| split.lifetime.contains(&epoch));
+        let oldest_signed = covering.clone().find(|split| split.has_signed);
+        newest.or(oldest_signed).or_else(|| covering.next()).map(|split| split.name)
     }
 
     /// The epochs at which another split may begin to sign.
@@ -101,6 +110,7 @@ mod tests {
             used_leaves: age.into(),
             lifetime: Epoch::new(lifetime.start)..Epoch::new(lifetime.end),
             takeover: takeover.map(Epoch::new),
+            has_signed: false,
         }
     }
 
@@ -145,7 +155,8 @@ mod tests {
             let mut splits = Vec::from_iter((1..=3).map(|age| {
                 let start = rng.random_range(0..20);
                 let takeover = Some(rng.random_range(start..50)).filter(|epoch| *epoch < 30);
-                split(age, start..start + rng.random_range(1..20), takeover)
+                let lifetime = start..start + rng.random_range(1..20);
+                PlannedSplit { has_signed: rng.random(), ..split(age, lifetime, takeover) }
             }));
             for (epoch, digit) in (0..).map(Epoch::new).zip(chart(&splits).chars()) {
                 let is_covered = splits.iter().any(|split| split.lifetime.contains(&epoch));

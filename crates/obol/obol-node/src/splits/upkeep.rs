@@ -5,7 +5,7 @@
 
 mod trials;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,13 +21,11 @@ use tokio::time::sleep;
 pub(crate) use self::trials::{TrialEvent, TrialLink};
 use super::active::{ActiveSplit, ActiveSplits};
 use super::delivery::{AskPeer, SplitsHandle};
-use super::held::{HeldSplits, SigningReport};
+use super::held::{HeldSplit, HeldSplits, SigningReport};
+use super::history::SplitHistory;
 use super::takeover::Takeovers;
 use super::trial_timing::{DutyLoad, RoundBudget, ms_into_slot};
 use super::turns::{PlannedSplit, SplitPlan};
-
-/// How long a share is kept after the last epoch in which it signed.
-const KEPT_EPOCHS: u64 = 8;
 
 /// The number of peers' requests that can wait. Further ones are dropped.
 const EVENT_CAPACITY: usize = 64;
@@ -44,11 +42,12 @@ pub(crate) struct SplitUpkeep {
     active: watch::Sender<ActiveSplits>,
     state: watch::Sender<UpkeepState>,
     /// What's on disk. It's locked during a write.
-    stored: Mutex<SplitsProgress>,
+    stored: Mutex<(SplitsProgress, SplitHistory)>,
 }
 
 struct UpkeepState {
     takeovers: Takeovers,
+    history: SplitHistory,
     last_trial: Option<TrialView>,
     /// Counts the events after which a trial may have another result, such as a new connection.
     changes: u64,
@@ -58,8 +57,11 @@ impl SplitUpkeep {
     /// Also returns the event loop's end of the task. The splits on disk are active at once.
     pub(crate) fn new(delivery: SplitsHandle, ask_peer: AskPeer) -> (Self, TrialLink) {
         let stored = SplitsProgress::load(&delivery.node.folder);
+        let history = SplitHistory::load(&delivery.node.folder);
         let operators = u8::try_from(delivery.node.members.operators.len()).unwrap_or(u8::MAX);
         let takeovers = Takeovers::new(operators, stored.clone());
+        let state =
+            UpkeepState { takeovers, history: history.clone(), last_trial: None, changes: 0 };
         let (event_sender, events) = mpsc::channel(EVENT_CAPACITY);
         let link = TrialLink { events: event_sender, load: watch::Sender::default() };
 
@@ -70,8 +72,8 @@ impl SplitUpkeep {
             load: link.load.subscribe(),
             events: Mutex::new(events),
             active: watch::Sender::default(),
-            state: watch::Sender::new(UpkeepState { takeovers, last_trial: None, changes: 0 }),
-            stored: Mutex::new(stored),
+            state: watch::Sender::new(state),
+            stored: Mutex::new((stored, history)),
             delivery,
             ask_peer,
         };
@@ -125,8 +127,13 @@ impl SplitUpkeep {
     /// Passes the splits' epochs to the event loop and to the status.
     pub(super) fn publish(&self) {
         let held = self.held.borrow().clone();
-        let progress = self.progress();
-        let turns = Vec::from_iter(plans(&held, &progress).flat_map(|plan| plan.turns()));
+        self.state.send_if_modified(|state| {
+            held.values().for_each(|split| state.history.add(&split.description));
+            false
+        });
+        let (progress, history) = (self.progress(), self.history());
+        let turns = Vec::from_iter(self.plans(&held).flat_map(|plan| plan.turns()));
+        let signed = BTreeSet::from_iter(held.keys().copied().filter(|it| history.has_signed(*it)));
 
         let mut active = Vec::new();
         let mut splits = BTreeMap::new();
@@ -143,6 +150,7 @@ impl SplitUpkeep {
                 description: Arc::clone(&split.description),
                 epochs,
                 table: split.table.clone(),
+                cluster_leaves: history.leaves_of(split.description.context().validator),
             }));
         }
 
@@ -151,7 +159,7 @@ impl SplitUpkeep {
             self.active.send_replace(ActiveSplits(active));
         }
         let last_trial = self.state.borrow().last_trial.clone();
-        self.delivery.report(SigningReport { splits, last_trial });
+        self.delivery.report(SigningReport { splits, signed, last_trial });
     }
 
     fn describe(
@@ -179,8 +187,8 @@ impl SplitUpkeep {
 
     /// The current epoch if the split signs in it, or its first if it's its validator's next one.
     fn next_signing_epoch(&self, split: Root) -> Option<Epoch> {
-        let (now, progress) = (self.epoch(), self.progress());
-        let plans = plans(&self.held.borrow(), &progress);
+        let (now, held) = (self.epoch(), self.held.borrow().clone());
+        let plans = self.plans(&held);
         let mut next =
             plans.filter_map(|plan| plan.turns().into_iter().find(|(_, epochs)| now < epochs.end));
         next.find(|(name, _)| *name == split).map(|(_, epochs)| epochs.start.max(now))
@@ -189,13 +197,17 @@ impl SplitUpkeep {
     /// Writes any new progress. If that fails, the peers repeat their votes after a restart.
     async fn store(&self) {
         let mut stored = self.stored.lock().await;
-        let progress = self.progress();
-        if *stored == progress {
+        let (progress, history) = (self.progress(), self.history());
+        if stored.0 == progress && stored.1 == history {
             return;
         }
 
-        stored.clone_from(&progress);
-        if let Err(error) = self.delivery.in_folder(move |folder| progress.store(folder.0)).await {
+        *stored = (progress.clone(), history.clone());
+        let written = self.delivery.in_folder(move |folder| {
+            history.store(folder.0)?;
+            progress.store(folder.0)
+        });
+        if let Err(error) = written.await {
             tracing::warn!(%error, "cannot store the takeover of a split");
         }
     }
@@ -214,10 +226,13 @@ impl SplitUpkeep {
 
     pub(super) async fn destroy_old_splits(&self, now: Epoch) {
         let held = self.held.borrow().clone();
-        let first_kept = now.saturating_sub(KEPT_EPOCHS);
-        for split in plans(&held, &self.progress()).flat_map(|plan| plan.obsolete_from(first_kept))
-        {
-            self.state.send_modify(|state| state.takeovers.retire(split));
+        let obsolete = self.plans(&held).flat_map(|plan| plan.obsolete_from(now));
+        for split in obsolete.filter_map(|name| held.get(&name)) {
+            self.state.send_modify(|state| {
+                if state.history.record_obsolete(&split.description, now) {
+                    state.takeovers.retire(split.description.sha256());
+                }
+            });
         }
         self.store().await;
 
@@ -232,6 +247,25 @@ impl SplitUpkeep {
 
     fn progress(&self) -> SplitsProgress {
         self.state.borrow().takeovers.progress().clone()
+    }
+
+    fn history(&self) -> SplitHistory {
+        self.state.borrow().history.clone()
+    }
+
+    /// The plan for each validator's splits.
+    fn plans(&self, held: &HeldSplits) -> impl Iterator<Item = SplitPlan> + use<> {
+        let state = self.state.borrow();
+        let mut by_validator = BTreeMap::<_, Vec<_>>::new();
+        for (name, HeldSplit { description, .. }) in held {
+            let progress = state.takeovers.progress().of(*name);
+            if !progress.is_retired {
+                let has_signed = progress.is_ready || state.history.has_signed(*name);
+                let planned = PlannedSplit::new(description, progress.takeover, has_signed);
+                by_validator.entry(description.context().validator).or_default().push(planned);
+            }
+        }
+        by_validator.into_values().map(SplitPlan::new)
     }
 
     /// The median head of this node's own synced beacon nodes.
@@ -260,17 +294,7 @@ impl SplitUpkeep {
     }
 }
 
-/// The plan for each validator's splits.
-fn plans(held: &HeldSplits, progress: &SplitsProgress) -> impl Iterator<Item = SplitPlan> + use<> {
-    let mut by_validator = BTreeMap::<_, Vec<_>>::new();
-    for (name, split) in held.iter().filter(|(name, _)| !progress.of(**name).is_retired) {
-        let planned = PlannedSplit::new(&split.description, progress.of(*name).takeover);
-        by_validator.entry(split.description.context().validator).or_default().push(planned);
-    }
-    by_validator.into_values().map(SplitPlan::new)
-}
-
-fn identity(split: &ActiveSplit) -> (Root, &Range<Epoch>, Option<usize>) {
+fn identity(split: &ActiveSplit) -> (Root, &Range<Epoch>, Option<usize>, usize) {
     let table = split.table.as_ref().map(|table| Arc::as_ptr(table).addr());
-    (split.description.sha256(), &split.epochs, table)
+    (split.description.sha256(), &split.epochs, table, split.cluster_leaves.len())
 }

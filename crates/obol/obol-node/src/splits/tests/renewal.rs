@@ -39,6 +39,21 @@ fn epochs(upkeep: &SplitUpkeep, split: &Dealt) -> Option<(u64, u64)> {
     Some((found.epochs.start.get(), found.epochs.end.get()))
 }
 
+/// Delivers a split for epochs 40 to 70.
+async fn renew(cluster: &Cluster) -> Dealt {
+    let plan = cluster.confirmed_plan().await;
+    let lifetime = Lifetime { first_epoch: Epoch::new(40), ..LIFETIME };
+    let mut used = plan.splits[0].remembered.clone();
+    let leaves = Reservation::choose(lifetime, 8, &mut used, &mut StdRng::seed_from_u64(3));
+    let new = deal(&plan, small_key(), None, leaves.unwrap());
+    let offer = cluster.offer(&new).await.unwrap();
+    for position in 1..4 {
+        cluster.accept(position, offer).await.unwrap();
+    }
+    cluster.upload(&new).await.unwrap();
+    new
+}
+
 // Shows: trial-signature, split-renewal
 #[tokio::test]
 async fn renewal_takes_over_once_every_quorum_has_signed_and_the_old_share_is_destroyed() {
@@ -61,17 +76,7 @@ async fn renewal_takes_over_once_every_quorum_has_signed_and_the_old_share_is_de
     }
     assert!(!first.try_split(old.hash).await.every_quorum_signs, "the slot's budget is used up");
 
-    let plan = cluster.confirmed_plan().await;
-    let lifetime = Lifetime { first_epoch: Epoch::new(40), ..LIFETIME };
-    let mut used = plan.splits[0].remembered.clone();
-    let leaves = Reservation::choose(lifetime, 8, &mut used, &mut StdRng::seed_from_u64(3));
-    let new = deal(&plan, small_key(), None, leaves.unwrap());
-    let offer = cluster.offer(&new).await.unwrap();
-    for position in 1..4 {
-        cluster.accept(position, offer).await.unwrap();
-    }
-    cluster.upload(&new).await.unwrap();
-
+    let new = renew(&cluster).await;
     let nodes = start_upkeep(&cluster).await;
     let both = |upkeep: &SplitUpkeep| [&old, &new].map(|split| epochs(upkeep, split));
     assert_eq!(both(&nodes[0].0), [Some((32, 62)), Some((62, 70))]);
@@ -82,6 +87,7 @@ async fn renewal_takes_over_once_every_quorum_has_signed_and_the_old_share_is_de
         assert!(nodes[position].0.try_split(new.hash).await.every_quorum_signs);
     }
     for (upkeep, _) in &nodes {
+        upkeep.destroy_old_splits(Epoch::new(40)).await;
         upkeep.destroy_old_splits(Epoch::new(47)).await;
     }
 
@@ -92,4 +98,51 @@ async fn renewal_takes_over_once_every_quorum_has_signed_and_the_old_share_is_de
         assert_eq!(SplitFolder(&cluster.folder(position)).splits().unwrap().len(), 1);
         assert!(!cluster.table_path(position, &old).exists());
     }
+}
+
+// Shows: split-renewal, foreign-leaf
+#[tokio::test]
+async fn late_vote_neither_destroys_the_old_share_at_once_nor_makes_its_leaves_foreign() {
+    let (cluster, old) = Cluster::with_split().await;
+    let new = renew(&cluster).await;
+    let nodes = start_upkeep(&cluster).await;
+    let first = &nodes[0].0;
+    let leaves = first.active().borrow().0[0].cluster_leaves.clone();
+    assert_eq!(leaves.len(), 2);
+
+    // Only the first node votes for epoch 40, until the liar's vote in epoch 51 brings in the others.
+    assert!(first.try_split(new.hash).await.every_quorum_signs);
+    first.destroy_old_splits(Epoch::new(50)).await;
+    for (from, epoch) in [(3, 0), (1, 40)] {
+        let votes = [(new.hash, Epoch::new(epoch))].into();
+        first.answer(operator(from), TrialRequest { votes, round: None }).await;
+    }
+    for (now, expected) in [(51, Some((32, 40))), (58, Some((32, 40))), (59, None)] {
+        first.destroy_old_splits(Epoch::new(now)).await;
+        assert_eq!(epochs(first, &old), expected, "epoch {now}");
+    }
+
+    let active = start_upkeep(&cluster).await[0].0.active().borrow().clone();
+    assert_eq!((active.0.len(), &active.0[0].cluster_leaves), (1, &leaves));
+}
+
+// Shows: split-renewal
+#[tokio::test]
+async fn abandoned_split_gives_way_to_one_that_a_quorum_has_signed_with() {
+    let cluster = Cluster::new(small_key().record()).await;
+    let abandoned = deal_small(&cluster.confirmed_plan().await);
+    cluster.offer(&abandoned).await.unwrap();
+    let new = renew(&cluster).await;
+
+    let nodes = start_upkeep(&cluster).await;
+    let owner = &nodes[0].0;
+    assert_eq!(epochs(owner, &new), Some((62, 70)));
+
+    nodes[3].1.load.send_replace(DutyLoad { is_silent: true, ..DutyLoad::default() });
+    assert!(!owner.try_split(new.hash).await.every_quorum_signs);
+    assert_eq!(epochs(owner, &new), Some((40, 70)));
+
+    // This stores the result, for the restart.
+    owner.destroy_old_splits(Epoch::new(0)).await;
+    assert_eq!(epochs(&start_upkeep(&cluster).await[0].0, &new), Some((40, 70)));
 }

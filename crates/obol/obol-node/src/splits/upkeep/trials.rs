@@ -112,6 +112,9 @@ impl SplitUpkeep {
             if view.is_some() {
                 state.last_trial = view;
             }
+            if outcome.some_quorum_signs() {
+                state.history.record_signature(&held.description);
+            }
             let known = state.takeovers.progress().of(split);
             if outcome.every_quorum_signs && !known.is_retired {
                 if !known.is_ready {
