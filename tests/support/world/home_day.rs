@@ -31,7 +31,7 @@ use hearth_sim::chain::Chain;
 use hearth_types::{BlockSizes, UnixMillis};
 pub use homes::Homes;
 pub use play::play;
-pub(crate) use rates::END_EPOCH;
+pub(crate) use rates::{END_EPOCH, USUAL_PERIOD};
 pub use rates::{SLOTS_PER_EPOCH, VALIDATORS};
 pub use report::Report;
 

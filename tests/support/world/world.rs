@@ -71,8 +71,6 @@ const SLOT_MS: u64 = 12_000;
 const SLOTS_PER_EPOCH: u64 = 4;
 /// Time from the start of a slot until a beacon node reports its block, in milliseconds.
 const BLOCK_MS: Range<u64> = 50..6_000;
-/// The period of a 32 ETH validator's split, in slots.
-pub(crate) const USUAL_PERIOD: u32 = 1_024;
 
 /// Fee recipient of the cluster's validators.
 pub const FEE_RECIPIENT: ExecutionAddress = ExecutionAddress::new([0xfe; 20]);

@@ -17,6 +17,8 @@ pub const SLOTS_PER_EPOCH: u64 = 32;
 pub(super) const DAY: Range<u64> = 4 * SLOTS_PER_EPOCH..4 * SLOTS_PER_EPOCH + 7_200;
 /// The first epoch for which no node prepares anything before the day is over.
 pub(crate) const END_EPOCH: u64 = DAY.end / SLOTS_PER_EPOCH + 2;
+/// The period of a 32 ETH validator's split, in slots.
+pub(crate) const USUAL_PERIOD: u32 = 1_024;
 /// The number of validators. Each attests in a slot of its own.
 pub const VALIDATORS: u16 = 16;
 /// This is odd, so that proposals have every leader and every position in the epoch.

@@ -9,9 +9,8 @@ use hearth_sim::chain::Chain;
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, Slot};
 
 use super::duties::window;
-use super::rates::SLOT_MS;
+use super::rates::{SLOT_MS, USUAL_PERIOD};
 use super::schedule::{OutageKind, Schedule};
-use crate::world::USUAL_PERIOD;
 
 /// The rule that keeps a cluster from performing a duty, if there is one.
 pub(super) fn rule_against(chain: &Chain, schedule: &Schedule, duty: Duty) -> Option<&'static str> {
@@ -74,7 +73,6 @@ mod tests {
 
     use super::*;
     use crate::home_day::rates::{DAY, SLOTS_PER_EPOCH, SLOTS_PER_PROPOSAL};
-    use crate::world::IZAR_EPOCH;
 
     /// One day says little about this, because it depends on when its power cuts end.
     #[test]
@@ -86,7 +84,8 @@ mod tests {
             let schedule = Schedule::draw(&mut ChaCha8Rng::seed_from_u64(seed));
             let blocks = DAY.filter(|slot| slot.is_multiple_of(SLOTS_PER_PROPOSAL)).map(Slot::new);
             let is_lost = |slot: &Slot| {
-                let period = period_start(Slot::new(IZAR_EPOCH * SLOTS_PER_EPOCH), *slot);
+                // The splits begin an epoch before the day.
+                let period = period_start(Slot::new(DAY.start - SLOTS_PER_EPOCH), *slot);
                 let duty = Duty { slot: *slot, kind: DutyKind::Proposer };
                 has_two_out(&spec, &schedule, period, duty)
             };

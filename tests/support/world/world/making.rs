@@ -26,8 +26,9 @@ use super::memo::Memo;
 use super::splits::{IZAR_EPOCH, SplitPlan, Splits};
 use super::tally::Tally;
 use super::timing::Timing;
-use super::{FEE_RECIPIENT, ProgramEvent, SLOT_MS, SLOTS_PER_EPOCH, Traffic, USUAL_PERIOD, World};
+use super::{FEE_RECIPIENT, ProgramEvent, SLOT_MS, SLOTS_PER_EPOCH, Traffic, World};
 use crate::exchange::Hiccups;
+use crate::home_day::USUAL_PERIOD;
 
 /// Setup of a simulation. See [`World::seeded`].
 #[derive(Debug)]
