@@ -17,6 +17,7 @@
 //! readiness.rs       whether the operators and validators are ready for upcoming upgrades
 //! izar_plans.rs      what will become of each validator at Izar
 //! split_cover.rs     from when on no ready split signs for a validator
+//! split_facts.rs     the facts by which a node plans and accepts splits
 //! fork_support.rs    what an operator's reports say about a fork
 //! checks.rs          grades measurements of the computer and its connections
 //! fill_trend.rs      forecasts when the disk will be full
@@ -66,6 +67,7 @@ mod required_forks;
 mod restart;
 mod runbook;
 mod split_cover;
+mod split_facts;
 mod verdict;
 
 pub use alerts::{
@@ -103,4 +105,5 @@ pub use replay::what_if;
 pub use required_forks::RequiredForks;
 pub use restart::{AwaitedBlocks, RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};
 pub use runbook::{Situation, describe_cost_of_waiting, handbook, is_alert_code, runbook};
+pub use split_facts::{SplitEligibility, SplitFactsWatch};
 pub use verdict::{NodeVerdict, node_verdict};

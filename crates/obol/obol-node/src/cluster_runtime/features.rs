@@ -255,7 +255,7 @@ impl Features<'_> {
             is_practice: *fork_version == Network::practice().fork_version,
             spec: Arc::clone(&self.services.spec),
             beacon: Arc::clone(&self.services.beacon),
-            view: self.services.view.clone(),
+            facts: self.services.view.clone().into(),
             events: self.services.events.clone(),
             signer: self.signing.clone().into(),
             ask_peer: request_with(self.host, SPLITS_PROTOCOL),

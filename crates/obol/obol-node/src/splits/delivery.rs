@@ -8,8 +8,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::{BoxFuture, join_all};
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::publish::Watcher;
-use hearth_api::view::NodeView;
 use hearth_api::xmss_splits::SplitsView;
 use hearth_beacon::BeaconNodes;
 use hearth_home::clock;
@@ -18,6 +16,7 @@ use hearth_obol::wire::splits::SplitStatus;
 use hearth_runtime::{WeakMailbox, run_blocking};
 use hearth_signer::splits::SplitFolder;
 use hearth_signer_process::Request;
+use hearth_status::SplitFactsWatch;
 use hearth_types::{ChainSpec, Network, OperatorIndex, UnixMillis};
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, watch};
 
@@ -45,7 +44,7 @@ pub(crate) struct DeliveryContext {
     pub(crate) is_practice: bool,
     pub(crate) spec: Arc<ChainSpec>,
     pub(crate) beacon: Arc<BeaconNodes>,
-    pub(crate) view: Watcher,
+    pub(crate) facts: SplitFactsWatch,
     pub(crate) events: ClusterStatusSender,
     pub(crate) signer: WeakMailbox<SignerJob>,
     pub(crate) ask_peer: AskPeer,
@@ -97,7 +96,7 @@ impl Delivery {
         tokio::join!(
             join_all(informing),
             self.follow_peers(),
-            self.follow_view(),
+            self.follow_facts(),
             Box::pin(self.keep_tables())
         );
     }
@@ -110,14 +109,12 @@ impl Delivery {
         self.update(|state| state.signing = report);
     }
 
-    async fn follow_view(&self) {
+    async fn follow_facts(&self) {
         let spec = &self.node.spec;
-        let mut watcher = self.node.view.clone();
-        while watcher.changed().await {
-            let view = watcher.current();
+        let mut facts = self.node.facts.clone();
+        while facts.changed().await {
             let current = spec.slot_at(clock::now()).unwrap_or_default();
-            let due = view.clusters.iter().filter_map(|cluster| cluster.upcoming.block_ms);
-            let slots = due.filter_map(|due| spec.slot_at(UnixMillis::new(due)));
+            let slots = facts.next_blocks().into_iter().filter_map(|due| spec.slot_at(due));
 
             // This also compares the splits with the latest registrations.
             self.update(|state| slots.for_each(|slot| state.pace.add_proposal(slot, current)));
@@ -131,11 +128,11 @@ impl Delivery {
 
     /// Changes the state, and passes the result on to the view, the peers and [`Self::held`].
     pub(super) fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
-        let DeliveryContext { members, spec, events, .. } = &self.node;
+        let DeliveryContext { members, spec, facts, events, .. } = &self.node;
         let mut state = self.state();
         let result = change(&mut state);
 
-        let view = show::view(&state, members, spec, &self.node_view().node.stake.keys);
+        let view = show::view(&state, members, spec, &facts.registrations());
         let (shown, told) = &mut *self.published.lock().unwrap_or_else(PoisonError::into_inner);
         if *shown != view {
             shown.clone_from(&view);
@@ -158,10 +155,6 @@ impl Delivery {
     pub(super) fn view(&self) -> SplitsView {
         let published = self.published.lock().unwrap_or_else(PoisonError::into_inner);
         published.0.clone().unwrap_or_default()
-    }
-
-    pub(super) fn node_view(&self) -> Arc<NodeView> {
-        self.node.view.clone().current()
     }
 
     pub(super) async fn ask_signer<R: Request + Send + 'static>(

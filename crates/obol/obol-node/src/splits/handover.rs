@@ -194,13 +194,12 @@ impl Delivery {
         let used = self.in_folder(|folder| folder.used()).await?;
         let mut known = BTreeMap::new();
         let chain = self.chain().await?;
-        let view = self.node_view();
+        let registrations = self.node.facts.registrations();
         let mut needed: u64 =
             self.state().splits.values().map(|stored| stored.transfer.missing_bytes()).sum();
         for (description, _) in &parcels {
             let context = description.context();
-            let registered =
-                view.node.stake.keys.of(context.validator).and_then(|it| it.registered);
+            let registered = registrations.of(context.validator).and_then(|it| it.registered);
             let known = known.entry(context.validator).or_insert_with(|| {
                 let of_key = used.keys().get(&description.record().key);
                 of_key.map(|it| it.used_leaf_ranges.clone()).unwrap_or_default()

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::izar::key_obstacle;
 use hearth_api::key_registration::RegisteredKey;
 use hearth_api::xmss_splits::{
     LifetimeChoice, MAX_OFFERED_SPLITS, PlanSplitsRequest, PlannedSplit, SplitPlan, keys_hash,
 };
 use hearth_home::clock;
 use hearth_obol::wire::splits::SplitRequest;
+use hearth_status::SplitEligibility;
 use hearth_text::text;
 use hearth_types::{Epoch, Gwei, OperatorIndex, Root, ValidatorIndex, ValidatorPubkey, XmssPubkey};
 use hearth_xmss::split::Lifetime;
@@ -113,12 +113,10 @@ impl Delivery {
     /// Fails if this cluster couldn't sign with a split.
     pub(super) fn check_operators(&self) -> Result<(), UiError> {
         let members = &self.node.members;
-        let view = self.node_view();
-        let cluster = view.clusters.iter().find(|cluster| cluster.id == members.id);
-        let cluster = cluster.ok_or_else(|| UiError::new(ErrorCode::NotReady, None))?;
-        match key_obstacle(&cluster.seats, members.threshold) {
-            Some(obstacle) => Err(refused(obstacle.to_string())),
-            None => Ok(()),
+        match self.node.facts.eligibility(members.id, members.threshold) {
+            SplitEligibility::Eligible => Ok(()),
+            SplitEligibility::Blocked(obstacle) => Err(refused(obstacle.to_string())),
+            SplitEligibility::Unknown => Err(UiError::new(ErrorCode::NotReady, None)),
         }
     }
 
@@ -127,10 +125,10 @@ impl Delivery {
         &self,
         chosen: &[ValidatorPubkey],
     ) -> Result<BTreeMap<ValidatorPubkey, RegisteredKey>, UiError> {
-        let view = self.node_view();
+        let registrations = self.node.facts.registrations();
         let mut found = BTreeMap::new();
         for validator in &self.node.members.validators {
-            let registered = view.node.stake.keys.of(*validator).and_then(|it| it.registered);
+            let registered = registrations.of(*validator).and_then(|it| it.registered);
             if chosen.is_empty() || chosen.contains(validator) {
                 found.extend(registered.map(|registered| (*validator, registered)));
             }

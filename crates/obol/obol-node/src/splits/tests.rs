@@ -164,7 +164,7 @@ impl Cluster {
             is_practice: false,
             beacon: Arc::new(hearth_beacon::fuzz::no_nodes(spec.clone())),
             spec: Arc::new(spec),
-            view: self.view.watch(),
+            facts: self.view.watch().into(),
             events: StatusSender::new().0.for_cluster(ID),
             signer: signer.weak_sender().into(),
             ask_peer: Box::new(move |peer, request| {
