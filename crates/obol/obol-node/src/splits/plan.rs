@@ -206,12 +206,13 @@ impl Delivery {
     }
 }
 
-/// A practice run's keys are small, and its user is waiting.
+/// A practice run's user is waiting, so its split is about 20 minutes long, with a table of 4 MB.
+/// New signers skip their first period, so that's short too.
 fn for_practice(choice: LifetimeChoice, now: Epoch) -> LifetimeChoice {
     LifetimeChoice {
         first_epoch: choice.first_epoch.or(Some(now.get())),
-        epochs: choice.epochs.or(Some(1_200)),
-        period: choice.period.or(Some(1_024)),
+        epochs: choice.epochs.or(Some(408)),
+        period: choice.period.or(Some(8)),
     }
 }
 
