@@ -132,7 +132,8 @@ pub struct ChangeSplitsRequest {
 pub enum SplitAction {
     /// Has every operator's node create an encryption key, unless it has one.
     Start,
-    /// Withdraws this node's offer, and destroys its encryption key. Accepted splits stay.
+    /// Withdraws this node's offer, and destroys its encryption key. It also destroys its shares of
+    /// the offered splits that no other operator is known to have accepted.
     Cancel,
     /// Accepts the dealer's splits on this node, and offers them to the other operators. This
     /// replaces an earlier offer of this node. Their tables must then be uploaded.
