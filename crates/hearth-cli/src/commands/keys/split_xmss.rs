@@ -245,7 +245,12 @@ impl Session<'_> {
         let is_interactive = std::io::stdin().is_terminal() && !invocation::wants_json();
         let mut has_waited = false;
         loop {
-            let splits = self.splits().await?;
+            let mut splits = self.splits().await?;
+            if has_waited && is_in_progress(&splits) {
+                // Trials repeat in every slot until the splits are ready.
+                splits.last_trial = None;
+            }
+
             let mut paragraphs = self.texts.state(&splits, now_ms());
             paragraphs.extend(self.own_offer(&splits));
             let has_other_offer = splits.offers.iter().any(|offer| !offer.is_own);

@@ -59,10 +59,18 @@ impl SplitTexts {
             let stage = self.stage(split, now_ms);
             paragraphs.push(format!("Validator {}'s split {stage}", split.summary.index));
         }
-        paragraphs.extend(view.last_trial.iter().map(|trial| self.trial(trial, now_ms)));
+        if view.splits.iter().any(|split| self.is_delivered(split)) {
+            paragraphs.extend(view.last_trial.iter().map(|trial| self.trial(trial, now_ms)));
+        }
         paragraphs
             .extend(view.problems.iter().map(|problem| format!("Problem: {}", plain(problem))));
         paragraphs
+    }
+
+    /// Until then, a failed trial signature is expected.
+    fn is_delivered(&self, split: &SplitView) -> bool {
+        let complete = split.operators.iter().filter(|holder| holder.table_percent >= 100);
+        split.signing.is_ready || complete.count() == self.0.len()
     }
 
     fn offer(&self, offer: &OfferView) -> Vec<String> {
