@@ -163,9 +163,10 @@ const ONLY_ON_REQUEST: [&str; 2] = ["interop::record::", "realchain::"];
 
 /// Slow tests in `tests/waiting` whose rules faster tests cover: the part of `cargo xtask real` that
 /// runs each one, and the start of its name. `cargo xtask check` runs them too.
-pub(crate) const BEFORE_A_RELEASE: [(&str, &str); 2] = [
+pub(crate) const BEFORE_A_RELEASE: [(&str, &str); 3] = [
     ("beacon-faults", "faulty_beacon_node::only_real"),
     ("beacon-unknown-duties", "missed_duties::duties_that_no_beacon_node_reports"),
+    ("beacon-shared-stake", "rehearsal::shared_stake::four_members"),
 ];
 
 fn rows_of(program: &Program) -> impl Iterator<Item = &'static Row> {
@@ -251,8 +252,9 @@ mod tests {
         assert!(runs_in(Part::Processes, waiting, "missed_duties::another"));
 
         for (_, test) in BEFORE_A_RELEASE {
-            let (module, start) = test.split_once("::").unwrap();
-            let source = waiting.target.src_path.with_file_name(format!("{module}.rs"));
+            let (module, start) = test.rsplit_once("::").unwrap();
+            let file = format!("{}.rs", module.replace("::", "/"));
+            let source = waiting.target.src_path.with_file_name(file);
             assert!(std::fs::read_to_string(source).unwrap().contains(&format!("fn {start}")));
             assert!(!runs_in(Part::Processes, waiting, test), "{test}");
             assert!(runs_if_ignored(place(waiting, test), test), "{test}");
