@@ -28,6 +28,24 @@ fn seeded_bad_parts_cost_no_duty_and_nobody_is_blamed() {
     }
 }
 
+#[test]
+fn seeded_head_of_two_honest_leaders_is_decided_before_a_silent_operator_leads() {
+    for seed in seeds(1) {
+        let mut world = with_one_block(seed).start();
+        let mut slots = (IZAR_SLOT..=BLOCK_SLOT).map(Slot::new);
+        let slot = slots.find(|slot| !world.chain().committee(*slot).is_empty()).unwrap();
+        let duty = Duty::attester(slot);
+        let leader = |round: u8| (first_leader(duty, 4).share().get() + round - 2) % 4 + 1;
+
+        world.run_until(IZAR_SLOT);
+        world.set_behaviour(leader(4), Behaviour::Mute);
+        world.disturb(slot.get()..slot.get() + 1, Disturbance::OtherHead([leader(2)].into()));
+        world.run_until(BLOCK_SLOT + 2);
+
+        assert_eq!(decided_rounds(&world, duty), BTreeSet::from([3]), "seed {seed}");
+    }
+}
+
 // Shows: izar-false-proposal
 #[test]
 fn seeded_false_proposal_is_not_decided_and_costs_no_duty() {

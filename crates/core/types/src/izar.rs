@@ -1,5 +1,8 @@
 //! When Izar begins, and until when a validator can register its new key. Both follow drafts.
 
+use serde::{Deserialize, Serialize};
+
+use crate::bytes::ForkVersion;
 use crate::number::Epoch;
 
 /// The date of the drafts that everything about Izar follows.
@@ -12,6 +15,13 @@ const PUBLIC_NOTICE_EPOCHS: u64 = 1_000;
 ///
 /// Source: consensus-specs, izar/fork.md.
 const PRIVATE_NOTICE_EPOCHS: u64 = 2;
+
+/// Izar's entry in a chain's fork schedule.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct IzarFork {
+    pub epoch: Epoch,
+    pub version: ForkVersion,
+}
 
 /// Izar's dates on a chain that has scheduled it. Registration is open on a chain that hasn't.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]

@@ -6,17 +6,9 @@ use serde::{Deserialize, Serialize};
 use tree_hash::TreeHash as _;
 
 use crate::{
-    AttestationData, BlockHeader, DomainType, Epoch, ForkVersion, PayloadStatus,
-    ProposerPreferences, Root, ShortEnvelope, SigningRoot, Slot, compute_domain,
-    compute_signing_root,
+    AttestationData, BlockHeader, DomainType, IzarFork, PayloadStatus, ProposerPreferences, Root,
+    ShortEnvelope, SigningRoot, Slot, compute_domain, compute_signing_root,
 };
-
-/// Izar's entry in a chain's fork schedule.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct IzarFork {
-    pub epoch: Epoch,
-    pub version: ForkVersion,
-}
 
 /// A duty's whole object, from which a signer takes both the slot and the signing root.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -62,6 +54,7 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
+    use crate::{Epoch, ForkVersion};
 
     fn read<T: DeserializeOwned>(value: &Value) -> T {
         serde_json::from_value(value.clone()).unwrap()

@@ -89,8 +89,8 @@ pub use execution::{
     BlockRef, ContractCall, ContractLog, ExecutionBlock, SSV_LOW_DAYS, SSV_URGENT_DAYS,
 };
 pub use host::{is_private_host, is_private_name};
-pub use izar::{IZAR_DRAFTS_DATE, IzarSchedule};
-pub use izar_duty::{IzarDuty, IzarFork};
+pub use izar::{IZAR_DRAFTS_DATE, IzarFork, IzarSchedule};
+pub use izar_duty::IzarDuty;
 pub use member::MemberIndex;
 pub use network::{IncompleteNetwork, Network};
 pub use networks::{ContractSignature, Networks};

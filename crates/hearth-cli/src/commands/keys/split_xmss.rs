@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
@@ -134,7 +134,8 @@ impl Session<'_> {
             return self.start().await.map(drop);
         }
 
-        let was_interrupted = self.handover.resume(self.node, &progress_bar()).await?;
+        let was_interrupted =
+            self.handover.resume(self.node, &progress_bar(&self.handover)).await?;
         if let Some(words) = &arguments.accept {
             self.accept(&split_words(words)).await?;
         } else if was_interrupted {
@@ -180,12 +181,11 @@ impl Session<'_> {
             secret(arguments.password_file.as_deref(), "Keystore password", "--password-file")?;
         // Comparing the code takes a while, and a client may have started since the first check.
         let inspection = self.handover.inspect(&plan, &ClientSurvey::of_this_computer())?;
-        let words =
-            self.handover.split(self.node, &inspection, &code, &password, &progress_bar()).await?;
+        let on_progress = progress_bar(&self.handover);
+        self.handover.split(self.node, &inspection, &code, &password, &on_progress).await?;
+        drop(on_progress);
 
-        let offer = text::own_offer(&words);
-        say(format!("\n{}\n{offer}", text::STORE_OFFLINE));
-        self.printed.insert(offer);
+        say(format!("\n{}", text::STORE_OFFLINE));
         Ok(())
     }
 
@@ -266,7 +266,10 @@ impl Session<'_> {
             }
 
             if asks && let Some(offer) = splits.offers.first() {
-                confirm(&text::compare_offer(&offer.code.words), "match", "--accept WORDS")?;
+                if confirm(text::COMPARE_OFFER, "match", "--accept WORDS").is_err() {
+                    say(text::NOT_ACCEPTED);
+                    bail!("not confirmed");
+                }
                 self.accept_offer(offer.code.hash).await?;
                 continue;
             }
@@ -280,12 +283,14 @@ impl Session<'_> {
                     say(
                         "\nNext, make a new backup, which includes your share: hearth backup create FILE",
                     );
+                } else if !is_in_progress(&splits) && !invocation::wants_json() {
+                    say(text::HOW_TO_RENEW);
                 }
                 return Ok(());
             }
             if !has_waited {
                 output::stderr_line(
-                    "\nWaiting. You can press Ctrl-C, and your node will carry on.",
+                    "\nWaiting for the other operators. You can press Ctrl-C, and your node will carry on.",
                 );
                 has_waited = true;
             }
@@ -345,12 +350,23 @@ fn split_words(typed: &str) -> Vec<String> {
     words.map(str::to_lowercase).collect()
 }
 
-/// The bar disappears when the callback is dropped.
-fn progress_bar() -> OnProgress {
+/// The bar disappears when the callback is dropped. The offer's words appear above it when the upload
+/// begins, because the other operators are then asked for them.
+fn progress_bar(handover: &Handover) -> OnProgress {
+    let handover = handover.clone();
+    let words_shown = Once::new();
     let style =
         ProgressStyle::with_template("{msg} {wide_bar} {pos}%").expect("a constant template");
     let bar = ProgressBar::new(100).with_style(style).with_finish(ProgressFinish::AndClear);
     Arc::new(move |Progress { stage, validator, percent }| {
+        if stage == Stage::Uploading {
+            words_shown.call_once(|| {
+                if let Some(words) = handover.offered_words() {
+                    bar.suspend(|| say(text::own_offer(&words)));
+                }
+            });
+        }
+
         let step = match stage {
             Stage::Splitting => "splitting the key (Ctrl-C cancels)",
             Stage::Uploading => "giving the table to your node",

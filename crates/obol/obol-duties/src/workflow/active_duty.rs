@@ -11,8 +11,8 @@ use std::sync::Arc;
 use hearth_duties::{DutyMessage, SlotAttesters};
 use hearth_qbft::Config;
 use hearth_types::{
-    AttestationData, Duty, DutyKind, Epoch, Proposal, ProposerPreferences, Root, ShareIndex, Slot,
-    UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorSignature,
+    AttestationData, Duty, DutyKind, Epoch, OperatorIndex, Proposal, ProposerPreferences, Root,
+    ShareIndex, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorSignature,
 };
 
 use super::block_form::OwnBlock;
@@ -55,6 +55,8 @@ pub(super) struct ActiveDuty {
     pub(super) agreement: Option<Agreement>,
     /// The attestation data from our own beacon nodes, which proposals are compared with.
     pub(super) own_chain_view: ChainView,
+    /// From Izar on, the leaders that have proposed each attestation.
+    pub(super) leaders_by_data: BTreeMap<AttestationData, BTreeSet<OperatorIndex>>,
     /// Head that our own value builds on or attests to.
     pub(super) own_head: Option<Root>,
     /// For a payload attestation, the payload status that we propose, as our beacon node reported
@@ -304,6 +306,7 @@ impl<D: DutyProtocol> Workflow<D> {
             due: due.min(now),
             agreement,
             own_chain_view: ChainView::default(),
+            leaders_by_data: BTreeMap::new(),
             own_head: None,
             own_payload_status: None,
             own_preferences: None,

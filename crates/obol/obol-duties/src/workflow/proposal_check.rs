@@ -13,7 +13,7 @@ use hearth_duties::{BeaconRequest, DutyEvent, Signable};
 use hearth_qbft::Round;
 use hearth_types::{
     AttestationData, Duty, DutyKind, Proposal, ProposerPreferences, Slot, UnixMillis,
-    ValidatorPubkey,
+    ValidatorPubkey, faulty_tolerated,
 };
 
 use super::active_duty::ActiveDuty;
@@ -400,9 +400,15 @@ impl<D: DutyProtocol> Workflow<D> {
         }
 
         // After Izar, an invented head would waste the epoch's only leaf. Honest beacon nodes may
-        // differ too, so this ends once it's the last operator's turn to lead.
-        let needs_own_head =
-            self.spec.is_izar(duty.slot) && round.get() < u64::from(self.cluster.operators);
+        // differ too, so another head will do once an honest leader has proposed it, or all have led.
+        let mut needs_own_head = false;
+        if self.spec.is_izar(duty.slot) && round.get() <= u64::from(self.cluster.operators) {
+            for data in &pending.attestations_to_match {
+                let leaders = active.leaders_by_data.entry(*data).or_default();
+                leaders.insert(agreement.leader(round));
+                needs_own_head |= leaders.len() <= faulty_tolerated(self.cluster.operators);
+            }
+        }
 
         // `contradiction` is how our beacon nodes contradict the proposal. If we have to wait for
         // them, we return instead.

@@ -50,8 +50,12 @@ impl Delivery {
 
     async fn cancel(&self) -> Result<(), UiError> {
         let _shares = self.shares_lock.lock().await;
-        let unshared = self.state().unshared_splits(&self.node.members);
+        let mut unshared = self.state().unshared_splits(&self.node.members);
         self.store_offer(OwnOffer::default()).await?;
+        // A peer could still fetch its share until now.
+        let fetched = std::mem::take(&mut self.state().fetched);
+        unshared.retain(|split| !fetched.contains(split));
+
         self.destroy_share_key().await?;
         for split in unshared {
             self.destroy_share(split).await?;

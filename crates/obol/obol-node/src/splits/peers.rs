@@ -35,7 +35,12 @@ impl Delivery {
         match SplitRequest::decode(request, members.id)? {
             SplitRequest::Status(status) => Some(encode(&self.receive(from, status))),
             SplitRequest::UsedLeaves(keys) => Some(encode(&self.used_leaves(keys).await.ok()?)),
-            SplitRequest::Parcel(split) => Some(encode(&self.state().offer.parcel(split, from)?)),
+            SplitRequest::Parcel(split) => {
+                let mut state = self.state();
+                let parcel = encode(&state.offer.parcel(split, from)?);
+                state.fetched.insert(split);
+                Some(parcel)
+            }
             SplitRequest::VrfCache { split, offset } => {
                 self.serve(from, split, FilePosition { file: SplitFile::VrfCache, offset }).await
             }

@@ -55,6 +55,8 @@ impl Stored {
 #[derive(Default)]
 pub(super) struct State {
     pub(super) splits: BTreeMap<Root, Stored>,
+    /// The splits of our offer for which a peer has fetched its share, and which it may be accepting.
+    pub(super) fetched: BTreeSet<Root>,
     /// Whether the folder had a split at startup that isn't among [`Self::splits`].
     pub(super) has_unreadable_split: bool,
     /// The public part of the stored share key.
@@ -120,7 +122,9 @@ impl State {
                 let held = self.peers.get(&peer).and_then(|status| status.holding(*split));
                 held.is_none() && self.offer.parcel(*split, peer).is_some()
             };
-            of.peers().all(lacks_it) && !self.signing.signed.contains(split)
+            of.peers().all(lacks_it)
+                && !self.fetched.contains(split)
+                && !self.signing.signed.contains(split)
         };
         self.offer.summary().iter().map(|offered| offered.split).filter(is_unshared).collect()
     }

@@ -25,6 +25,9 @@ const USED_LEAVES_PREFIX: &str = "signing_protection";
 /// only a range that was forgotten.
 const MAX_REMEMBERED_LEAVES: u64 = 1 << 25;
 const MAX_REMEMBERED_RANGES: usize = 256;
+/// The same for all attempts together, including a full key's lower half. Nodes refuse a split whose
+/// used leaves are far ahead of their own.
+const MAX_USED_LEAVES: u64 = (1 << 31) + (1 << 27);
 
 pub(super) struct OpenedKey {
     pub(super) info: KeystoreInfo,
@@ -117,7 +120,8 @@ impl UsedLeavesFiles {
         known.add_lower_half(log_lifetime);
         let mut used = known.clone();
         used.merge(remembered);
-        if used.count() > known.count() + MAX_REMEMBERED_LEAVES
+        let most_leaves = (known.count() + MAX_REMEMBERED_LEAVES).min(MAX_USED_LEAVES);
+        if used.count() > most_leaves.max(known.count())
             || used.ranges().len() > known.ranges().len().max(MAX_REMEMBERED_RANGES)
         {
             return Err(DealError::Remembered);

@@ -20,6 +20,12 @@ pub(super) const NO_OTHER_CLIENT: &str = "Hearth can't see other computers. If a
      these keys, the validators can be slashed. Are you sure that no client has them, or their mnemonic?";
 pub(super) const COMPARE_CODE: &str = "Have every operator read you the code from their own node, on a call. If it \
      differs, someone else could get their share. Does everyone have the same code?";
+pub(super) const COMPARE_OFFER: &str = "Have the owner read you the offer's words, on a call. Does everyone have the \
+     same ones?";
+pub(super) const NOT_ACCEPTED: &str = "Nothing was accepted. If the words differ, the offer isn't the owner's. Tell the \
+     others, and run: hearth keys split-xmss --decline";
+pub(super) const HOW_TO_RENEW: &str =
+    "\nTo renew a split, the owner runs: hearth keys split-xmss KEYSTORES";
 pub(super) const OTHER_OFFER: &str = "\nYour node's offer isn't the last one that was made on this computer. If you made it \
      on another one, read the words there. Otherwise, don't let anyone accept it, and run: hearth keys split-xmss --cancel";
 pub(super) const ACCEPT_BY_WORDS: &str = "To accept an offer, enter the words that its owner reads to you: hearth keys split-xmss --accept WORDS";
@@ -107,11 +113,12 @@ impl SplitTexts {
                     format!("{name} can't store it, and needs to free disk space")
                 } else {
                     // Each change prints a line.
-                    format!("{name} {}%", holder.table_percent / 10 * 10)
+                    format!("{name} {}%", holder.table_percent / 25 * 25)
                 }
             });
         let tables = Vec::from_iter(tables).join(", ");
 
+        let date = |at_ms| moment(at_ms, now_ms);
         match (split.signing.is_ready, split.signing.epochs) {
             (false, _) if !awaited.is_empty() => {
                 format!("is waiting for {} to accept it or come online.", self.names(awaited))
@@ -129,7 +136,7 @@ impl SplitTexts {
             (true, Some(epochs)) if now_ms < epochs.until_ms => {
                 format!("is in use until {}.", date(epochs.until_ms))
             }
-            (true, Some(epochs)) => format!("ended on {}.", date(epochs.until_ms)),
+            (true, Some(epochs)) => format!("ended at {}.", date(epochs.until_ms)),
         }
     }
 
@@ -200,13 +207,6 @@ pub(super) fn code(words: &[String]) -> String {
 pub(super) fn own_offer(words: &[String]) -> String {
     format!(
         "\nYour offer's words, which each operator compares with yours before accepting:\n{}\n",
-        rows(words)
-    )
-}
-
-pub(super) fn compare_offer(words: &[String]) -> String {
-    format!(
-        "Do the owner and every other operator have these words? Ask them on a call.\n{}\n",
         rows(words)
     )
 }

@@ -1,5 +1,7 @@
 //! Handovers that are canceled, or interrupted by a crash.
 
+use hearth_obol::wire::splits::SplitRequest;
+
 use super::*;
 use crate::splits::last_share;
 
@@ -13,6 +15,18 @@ async fn cancel_destroys_a_split_that_nobody_else_has_but_keeps_its_leaves_used(
     assert!(cluster.change(0, SplitAction::Cancel).await.unwrap().splits.is_empty());
     assert_eq!(cluster.files_of_splits(0), [""; 0]);
     assert_eq!(cluster.plan(None).await.unwrap().splits[0].remembered, used);
+}
+
+#[tokio::test]
+async fn cancel_keeps_a_split_that_a_peer_may_be_accepting() {
+    let cluster = Cluster::new(small_key().record()).await;
+    let dealt = deal_small(&cluster.confirmed_plan().await);
+    cluster.offer(&dealt).await.unwrap();
+    let owner = cluster.node(0);
+    let request = SplitRequest::Parcel(dealt.hash).encode(owner.node.members.id);
+    assert!(owner.answer(hearth_testkit::operator(1), &request).await.is_some());
+
+    assert_eq!(cluster.change(0, SplitAction::Cancel).await.unwrap().splits.len(), 1);
 }
 
 #[tokio::test]
