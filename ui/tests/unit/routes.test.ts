@@ -20,6 +20,7 @@ const ROUTES: Record<Route["name"], true> = {
   setup: true,
   keys: true,
   "change-keys": true,
+  "split-key": true,
   slashing: true,
   exit: true,
   manage: true,

@@ -138,7 +138,7 @@
         <p>{t("splitKey.words.text")}</p>
         <Words words={wizard.words} />
       {:else if wizard.running === null && wizard.error === null}
-        <Warnings warnings={[t("splitKey.words.other")]} />
+        <Warnings warnings={[t("splitKey.words.mismatch")]} />
       {/if}
       <p role="status">
         {#if offer.declined_by.length > 0}{t("splitKey.words.declined", {
