@@ -53,6 +53,9 @@ fn commands() -> Vec<(&'static str, Option<Feature>, Value)> {
         ("plan_change", Some(KeyChanges), json!({ "leaving": [], "joins": false, "seat": {} })),
         ("keys", None, json!({})),
         ("back_up", Some(KeyShares), json!({ "path": "backup", "passphrase": "words" })),
+        ("plan_splits", Some(KeyShares), json!({})),
+        ("change_splits", Some(KeyShares), json!({ "action": { "kind": "start" } })),
+        ("upload_split", Some(KeyShares), json!({ "split": hearth_types::Root::new([1; 32]) })),
         ("drill", Some(LiveDrills), json!({ "choice": { "kind": "show" } })),
         ("slashing", Some(SigningHistory), json!({})),
         (
