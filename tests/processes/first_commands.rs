@@ -68,6 +68,9 @@ const WITH_FRIENDS: [&str; 2] = ["create-cluster", "existing-validator"];
 /// Pages whose reader also has a wallet. `tests/waiting/rehearsal/shared_stake.rs` runs their first
 /// command.
 const WITH_WALLET: [&str; 1] = ["shared-stake"];
+/// Pages whose reader has registered a key for Izar. The demo across Izar in `end_to_end.rs` takes
+/// their steps, through the code that the command uses.
+const WITH_NEW_KEY: [&str; 1] = ["izar-keys"];
 /// Generated lists, and pages that name a command only in passing.
 const WITHOUT_STEPS: [&str; 5] =
     ["alert-list", "commands", "how-it-works", "own-computers", "what-is-tested"];
@@ -94,7 +97,14 @@ fn every_page_with_commands_is_covered() {
     let found: BTreeSet<String> =
         pages_in("").into_iter().filter(is_manual).filter(has_commands).collect();
 
-    let covered = [&FROM_NOTHING[..], &WITH_CLUSTER, &WITH_FRIENDS, &WITH_WALLET, &WITHOUT_STEPS];
+    let covered = [
+        &FROM_NOTHING[..],
+        &WITH_CLUSTER,
+        &WITH_FRIENDS,
+        &WITH_WALLET,
+        &WITH_NEW_KEY,
+        &WITHOUT_STEPS,
+    ];
     let pages = covered.concat().into_iter().map(|name| name.split('#').next().unwrap().to_owned());
     assert_eq!(found, pages.collect::<BTreeSet<_>>());
     for name in WITHOUT_STEPS {

@@ -78,6 +78,12 @@ async fn registered_validator_exits_with_its_new_key_and_the_other_is_paid_out()
     };
     cluster.until("an attestation after the registration", is_attesting).await;
 
+    let indices = cluster.folder().join("node0/validator-indices.json");
+    let is_stored = |_: &TestCluster| {
+        std::fs::read_to_string(&indices).is_ok_and(|stored| stored.contains(&kept.to_string()))
+    };
+    cluster.until("the stored index", is_stored).await;
+
     // An epoch has one slot. After the restart, only the stored index leads to the validator.
     cluster.chain.schedule_izar(Epoch::new(cluster.head().get() + 1));
     cluster.stop(&[2]);
