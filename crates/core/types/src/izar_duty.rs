@@ -54,7 +54,6 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::{Epoch, ForkVersion};
 
     fn read<T: DeserializeOwned>(value: &Value) -> T {
         serde_json::from_value(value.clone()).unwrap()
