@@ -634,7 +634,8 @@ mod tests {
         for (epoch, expected) in
             [(1, [true, true, false]), (2, [true, false, true]), (4, [false, false, false])]
         {
-            let (epoch, slot) = (Epoch::new(epoch), Slot::new(32 * epoch));
+            let slot = Slot::new(32 * epoch);
+            let epoch = Epoch::new(epoch);
             let has_bls = spec.has_bls_duties_in(epoch);
             assert_eq!([spec.has_duties_in(epoch), has_bls, spec.is_izar(slot)], expected);
             assert_eq!(spec.until_izar().fork_at(slot).is_ok(), has_bls, "epoch {epoch}");

@@ -81,7 +81,10 @@ impl SmallKey {
 
     /// The text of a keystore with this password, and a key derivation that protects nothing.
     pub fn keystore_with(&self, password: &str) -> String {
-        let (info, salt, iv, rounds) = (self.info(), [1; 32], [2; 16], 16);
+        let info = self.info();
+        let salt = [1; 32];
+        let iv = [2; 16];
+        let rounds = 16;
         let mut derived = [0; 64];
         pbkdf2::pbkdf2_hmac::<Sha256>(password.as_bytes(), &salt, rounds, &mut derived);
         let (cipher_key, checksum_key) = derived.split_at(32);

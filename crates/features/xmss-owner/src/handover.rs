@@ -73,10 +73,12 @@ impl Handover {
     /// Matches the keystores with the validators. Fails if a client loads one of their keys.
     pub fn inspect(&self, plan: &SplitPlan, clients: &ClientSurvey) -> Result<Inspection, UiError> {
         let found = Keystores::search(&self.keystores);
-        let (mut keystores, mut missing) = (Vec::new(), Vec::new());
+        let mut keystores = Vec::new();
+        let mut missing = Vec::new();
 
         for PlannedSplit { summary, record, .. } in &plan.splits {
-            let (validator, index) = (summary.validator, summary.index);
+            let validator = summary.validator;
+            let index = summary.index;
             let Some(path) = found.for_record(*record).map_err(refused)? else {
                 missing.push(index);
                 continue;

@@ -81,7 +81,8 @@ impl Proposal {
         spec: &ChainSpec,
         reveal: &RandaoReveal,
     ) -> Result<Self, ShapeError> {
-        let (preset, contents) = (&spec.preset, &gloas::shapes(self.fork).contents);
+        let preset = &spec.preset;
+        let contents = &gloas::shapes(self.fork).contents;
         let path = ["block", "body", "randao_reveal"];
         let bytes = contents.with_field(preset, &self.bytes, &path, reveal.as_bytes())?;
         Self::read(spec, self.fork, false, link_envelope(preset, contents, &bytes)?.into())

@@ -118,7 +118,8 @@ fn short_form_shows_the_reveal_and_the_envelope_and_refuses_what_the_chain_would
 #[test]
 fn simulated_block_takes_576_signatures_and_a_reveal_and_its_short_form_stays_small() {
     let spec = spec(IZAR, Preset::MAINNET);
-    let (root, recipient) = (Root::new([1; 32]), ExecutionAddress::new([9; 20]));
+    let root = Root::new([1; 32]);
+    let recipient = ExecutionAddress::new([9; 20]);
     let header = crate::BlockHeader {
         slot: crate::Slot::new(77),
         proposer_index: crate::ValidatorIndex::new(5),
